@@ -16,3 +16,8 @@ const (
 	ConditionWaitingForRestore = "WaitingForRestore"
 	ReasonWaitingForRestore    = "WaitingForRestore"
 )
+
+// LabelWaitingForRestore is on no pod, so the Service of a Recipe's serviceName leads nowhere while its database waits for a restore.
+//
+//radial:label on the selectors of Services; by the server
+const LabelWaitingForRestore = "radapp.io/waiting-for-restore"

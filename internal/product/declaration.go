@@ -43,6 +43,8 @@ const (
 	// ParameterReplicas is the number of servers. If it is not 1, they get a PodDisruptionBudget unless ParameterBudget is false.
 	ParameterReplicas = "replicas"
 	ParameterBudget   = "disruptionBudget"
+	// ParameterServiceName names one more Service, which only clients use.
+	ParameterServiceName = "serviceName"
 )
 
 // SettingsVariable repeats [ParameterSettings] in the first container of the server, as words of the form NAME=VALUE.

@@ -20,6 +20,8 @@ import (
 type Context struct {
 	// Authority is all that the run may use. The recipe engine sets it to that of the recipe.
 	Authority authority.Authority
+	// HeldService is as in [extension.Scope]. The recipe engine sets it while the clients of a database wait for its restore.
+	HeldService string
 
 	planCheck plancheck.Checker
 	secrets   *redact.Values
@@ -43,7 +45,9 @@ func New(ctx context.Context, a authority.Authority, b plancheck.Checker) Contex
 func (x Context) PlanCheck() plancheck.Checker { return x.planCheck }
 
 // Resolver returns a resolver whose targets allow only what the authority of the run allows.
-func (x Context) Resolver(r extension.Resolver) extension.Resolver { return x.Authority.Resolver(r) }
+func (x Context) Resolver(r extension.Resolver) extension.Resolver {
+	return extension.WithHeldService(x.Authority.Resolver(r), x.HeldService)
+}
 
 // Enter returns the context in which an engine works for the run. It carries the secrets, the tenant and the budget, because
 // these must reach transports and pools through the interfaces of libraries.

@@ -403,6 +403,8 @@ type Scope struct {
 	Config string `json:"config,omitempty"`
 	// Guard restricts the target's access. It is set by [Scope.WithGuard] and never stored.
 	Guard Guard `json:"-"`
+	// HeldService names a Service that must select no pod if it is new. It is set by [WithHeldService] and never stored.
+	HeldService string `json:"-"`
 	// Environment is the ID of the environment whose cloud identity the target uses, if it needs one. With it, a later
 	// deletion needs no stored credential, and is authorized again.
 	Environment string `json:"environment,omitempty"`

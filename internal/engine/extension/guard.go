@@ -91,3 +91,24 @@ func (w withGuard) Resolve(ctx context.Context, cache *RunCache, s Scope, secret
 	}
 	return w.resolver.Resolve(ctx, cache, s.WithGuard(w.guard), secrets)
 }
+
+// WithHeldService returns a resolver whose Kubernetes targets hold the Service with a name, which may be empty.
+func WithHeldService(r Resolver, name string) Resolver {
+	if name == "" {
+		return r
+	}
+	return withHeldService{r, name}
+}
+
+type withHeldService struct {
+	resolver Resolver
+	name     string
+}
+
+// Resolve implements [Resolver].
+func (w withHeldService) Resolve(ctx context.Context, cache *RunCache, s Scope, secrets Secrets) (Target, error) {
+	if s.IsCluster() {
+		s.HeldService = w.name
+	}
+	return w.resolver.Resolve(ctx, cache, s, secrets)
+}

@@ -113,6 +113,8 @@ type Request struct {
 	// Retention explains why the resource's data must not be deleted. It is empty if the data may be deleted.
 	Retention string
 	Data      DataRule
+	// HoldsClients means that the database waits for its restore, or may do so after the run. A new named Service then selects nothing.
+	HoldsClients bool
 	// Recorded is the definition that the last successful run used, nil if
 	// there was none.
 	Recorded *Definition
@@ -206,6 +208,7 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 	}
 	res.Definition, res.Authority, res.Fingerprint = partial.Definition, run.Execution.Authority, fingerprint
 	res.Definition.Digest, res.Definition.ResolvedVersion = run.Definition.Digest, res.Version
+	res.HeldService = run.Execution.HeldService
 	if slices.ContainsFunc(res.Sources, func(s Source) bool { return len(s.Keys) == 0 }) {
 		res.Fingerprint = "" // The same inputs may give other results.
 	}
@@ -279,6 +282,9 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 	}
 	run.Definition.Volume = r.chooseVolume(def, run.Parameters)
 	run.grantPlaceholders()
+	if r.HoldsClients {
+		run.Execution.HeldService = run.namedService()
+	}
 	run.registerInputs(ctx)
 	return driver, run, nil
 }

@@ -248,4 +248,6 @@ type Result struct {
 	Emptied []string
 	// TookOver reports that the run has taken over data outside the cluster that existed before.
 	TookOver bool
+	// HeldService is the Service that may select nothing because of [Request].HoldsClients. The engine sets it.
+	HeldService string
 }

@@ -63,9 +63,15 @@ type target struct {
 	namespace string
 	guard     extension.Guard
 	cache     *extension.RunCache
+	// heldService is as in [extension.Scope].
+	heldService string
 }
 
 var _ extension.Target = (*target)(nil)
+
+func (t *target) in(cluster *kubernetes.Cluster) *kubernetes.Target {
+	return cluster.Target(t.namespace).ForRun(t.cache, t.guard).Holding(t.heldService)
+}
 
 // withRenewal runs call, and retries it once with new credentials if the current ones are rejected.
 func withRenewal[T any](
@@ -77,19 +83,19 @@ func withRenewal[T any](
 	}
 	if t.conn.registered != "" { // A disconnected cluster must not occupy the workers.
 		err = core.Wait(ctx, func(ctx context.Context) (err error) {
-			result, err = call(ctx, cluster.Target(t.namespace).ForRun(t.cache, t.guard))
+			result, err = call(ctx, t.in(cluster))
 			return err
 		})
 		return result, err
 	}
-	result, err = call(ctx, cluster.Target(t.namespace).ForRun(t.cache, t.guard))
+	result, err = call(ctx, t.in(cluster))
 	if t.conn.fixed || !errors.Is(err, extension.ErrCredentials) {
 		return result, err
 	}
 	if cluster, err = t.conn.renew(ctx, cluster); err != nil {
 		return result, err
 	}
-	return call(ctx, cluster.Target(t.namespace).ForRun(t.cache, t.guard))
+	return call(ctx, t.in(cluster))
 }
 
 // Unwrap returns the target of the current connection, for [kubernetes.Resolve].

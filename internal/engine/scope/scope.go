@@ -117,7 +117,10 @@ func (r *Resolver) Resolve(
 	if err != nil {
 		return nil, err
 	}
-	return &target{conn: conn, namespace: cmp.Or(s.Namespace, location.Namespace), guard: cmp.Or(s.Guard, r.guard), cache: cache}, nil
+	return &target{
+		conn: conn, namespace: cmp.Or(s.Namespace, location.Namespace), guard: cmp.Or(s.Guard, r.guard), cache: cache,
+		heldService: s.HeldService,
+	}, nil
 }
 
 func (r *Resolver) find(ctx context.Context, s extension.Scope, secrets extension.Secrets) (Location, error) {

@@ -33,6 +33,8 @@ type State struct {
 	Moves      []Move  `json:"moves,omitempty"`
 	// Replaced is when the present data last took the place of other data. No earlier backup has it.
 	Replaced time.Time `json:"replaced,omitzero"`
+	// HeldService names the Service that the last run has held for a restore, until it is known to select its pods.
+	HeldService string `json:"heldService,omitempty"`
 
 	// Since is when the resource first had data, and Release is as in [arm.Usage].
 	Since   time.Time `json:"since,omitzero"`
@@ -76,6 +78,8 @@ type Move struct {
 	Displaced bool `json:"displaced,omitempty"`
 	// Held means that the clients of the resource wait until it is restored.
 	Held bool `json:"held,omitempty"`
+	// LastBackup is that of the data for whose restore they wait, as far as it is known. The bucket may have a later one.
+	LastBackup time.Time `json:"lastBackup,omitzero"`
 	// Approved means that the run which has made the move had an approved plan.
 	Approved bool `json:"approved,omitempty"`
 }
@@ -160,7 +164,12 @@ func (m Move) wayBack(r core.Resource) string {
 	const undelete = "If `radial recovery list` then still has the earlier data, run `radial recovery undelete ENTRY`"
 	switch {
 	case m.Held:
-		return "Its earlier data is gone, so new clients wait until you run `radial backup restore --all -e " + r.Environment.Name() + "`"
+		backups := "the backups in its bucket"
+		if !m.LastBackup.IsZero() {
+			backups += " (the last known one is from " + m.LastBackup.Format(time.RFC3339) + ")"
+		}
+		return "Its earlier data is now only in " + backups + ", so new clients wait until you run `radial backup restore --all -e " +
+			r.Environment.Name() + "`"
 	case m.Lost && len(m.Left) > 0:
 		return "Its earlier data is gone: " + RestoreAdvice(r)
 	case m.Lost:

@@ -54,6 +54,29 @@ func (s *State) Hold(m Move) {
 	s.add(m)
 }
 
+// NoteLastBackup gives a new hold the time of the last backup of the lost data, which may be zero.
+func (s *State) NoteLastBackup(at time.Time) {
+	for i, m := range s.Moves {
+		if m.Held && m.LastBackup.IsZero() {
+			s.Moves[i].LastBackup = at
+		}
+	}
+}
+
+// HoldsClients reports whether the clients of the resource wait for its restore.
+func (s State) HoldsClients() bool {
+	return slices.ContainsFunc(s.Moves, func(m Move) bool { return m.Held })
+}
+
+// OpensService reports whether a Service may still be closed although no hold remains.
+func (s State) OpensService() bool { return s.HeldService != "" && !s.HoldsClients() }
+
+// LacksVolumes reports whether the data of a store in the cluster is in none of the live stores, so that a run may find it lost.
+func (s State) LacksVolumes(live []Store) bool {
+	live = slices.DeleteFunc(slices.Clone(live), func(store Store) bool { return len(store.Members) == 0 })
+	return slices.ContainsFunc(notIn(s.Stores, live), func(gone Store) bool { return !gone.Outside })
+}
+
 // EndHold leaves the report of the loss.
 func (s *State) EndHold() {
 	for i := range s.Moves {

@@ -2,6 +2,7 @@ package abandonment
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -72,6 +73,41 @@ func TestOnlyEmptyVolumesInThePlaceOfLostOnesHold(t *testing.T) {
 		s.ReceiveCopy(database("any"), false, start)
 		if holds(s) > 0 {
 			t.Errorf("%s: a copy leaves the hold", name)
+		}
+	}
+}
+
+func TestHoldNamesTheLastBackupAndEndsByOpeningTheService(t *testing.T) {
+	s := State{Stores: stores("data=b"), HeldService: "db"}
+	s.Hold(NewHold(stores("data=a"), start))
+	s.NoteLastBackup(start.Add(-time.Hour))
+	s.NoteLastBackup(start) // That is a backup of the empty database.
+
+	want := start.Add(-time.Hour).Format(time.RFC3339)
+	if message := s.Shown(core.Resource{ID: database("db")})[0].Message; !strings.Contains(message, want) {
+		t.Errorf("got %q, want the backup of %s", message, want)
+	}
+	if s.OpensService() {
+		t.Error("the Service opens during the hold")
+	}
+	s.ReceiveCopy(database("any"), false, start)
+	if !s.OpensService() {
+		t.Error("the Service stays closed after the restore")
+	}
+}
+
+func TestRunMayFindALossOnlyWithoutTheVolumes(t *testing.T) {
+	for name, c := range map[string]struct {
+		live []Store
+		want bool
+	}{
+		"the same volume":             {stores("data=a"), false},
+		"no StatefulSet":              {nil, true},
+		"a StatefulSet without a PVC": {[]Store{{Name: stores("data=a")[0].Name}}, true},
+		"another volume":              {stores("data=b"), true},
+	} {
+		if got := (State{Stores: stores("data=a")}).LacksVolumes(c.live); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
 }

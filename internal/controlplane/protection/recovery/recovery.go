@@ -190,6 +190,7 @@ func (s *Service) Run(ctx context.Context) {
 	running.Supervise(ctx, s.Outside.ExpireDeferred)
 	running.Supervise(ctx, s.Reports.FollowRemovals)
 	running.Supervise(ctx, s.Reports.FollowKeptMoves)
+	running.Supervise(ctx, s.Reports.OpenServices)
 	running.Supervise(ctx, s.Terminating.Monitor)
 	s.Window.FollowVolumes(ctx)
 }

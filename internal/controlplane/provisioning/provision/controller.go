@@ -251,7 +251,7 @@ func (c *Controller) finishRun(
 	status.Warning = cmp.Or(result.StateLoss, result.Unoffered, result.Ungranted)
 	status.Refused, status.Unrecorded = "", false
 	status.RecipeWarning = result.RecipeWarning
-	status.Data.TookOver = result.TookOver
+	status.Data.TookOver, status.Data.HeldService = result.TookOver, result.HeldService
 	if err := c.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
 	}

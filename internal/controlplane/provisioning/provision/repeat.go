@@ -6,6 +6,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/baseline"
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
@@ -62,7 +63,7 @@ func (c *Controller) Reach(
 	if err != nil {
 		return access, err
 	}
-	access.Resolver = a.Resolver(resolver)
+	access.Resolver = extension.WithHeldService(a.Resolver(resolver), abandonment.Of(r).HeldService)
 	access.HashKey, _ = c.provider.OpenRandom(r, resource.HashKeySecret) // Without it, a target compares only what it can read.
 	access.Resources, _, _, err = c.RecipeAPI(&worker.Job{Leased: store.Leased{Resource: r}})
 	return access, err

@@ -26,6 +26,7 @@ func (c *Controller) BuildRequest(
 		return req, err
 	}
 	req.Started = job.Operation.Created
+	req.HoldsClients = job.HoldsClients || status.Data.HoldsClients()
 	req.Conflicts = conflictsOf(job.Operation.Kind, req, *status)
 	kind := c.provider.KindOf(tv)
 	req.Schema = tv.Schema
@@ -143,6 +144,7 @@ func (c *Controller) CompletePreview(ctx context.Context, r *resource.Opened, re
 	req.Execution = execution.New(ctx, authority.None, plancheck.None)
 	req.Recorded, req.Retention, req.State = r.Decoded.Recipe, keep.Reason, c.StateOf(r.ID, nil)
 	req.Conflicts = conflictsOf(core.KindRefresh, *req, r.Decoded)
+	req.HoldsClients = r.Decoded.Data.HoldsClients()
 	req.Resources, _, _, err = c.RecipeAPI(&worker.Job{Leased: store.Leased{Resource: r.Resource}})
 	return err
 }

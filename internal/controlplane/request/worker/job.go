@@ -37,7 +37,10 @@ type Job struct {
 	store.Leased
 	// PlanCheck is what the plan of the operation allows. Package plan sets it, and no engine runs without one.
 	PlanCheck plancheck.Checker
-	pool      *Pool
+	// HoldsClients means that the database may wait for its restore after the run. Package recovery sets it.
+	HoldsClients bool
+
+	pool *Pool
 	// requested is when the lease was requested. The lease lasts from then on, however long the store took.
 	requested time.Time
 	// period is the period of the pool's session in which the lease was taken or last confirmed.

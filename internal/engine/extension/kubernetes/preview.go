@@ -35,7 +35,7 @@ func (t *Target) Identify(ctx context.Context, r extension.Resource) (extension.
 
 // inBatch returns the target for the previews of a batch, which may be nil.
 func (t *Target) inBatch(batch *extension.RunCache) *Target {
-	return &Target{c: t.c, namespace: t.namespace, guard: t.guard, cache: t.cache, batch: batch}
+	return &Target{c: t.c, namespace: t.namespace, guard: t.guard, cache: t.cache, batch: batch, heldService: t.heldService}
 }
 
 // expect notes that the run is going to apply an object.

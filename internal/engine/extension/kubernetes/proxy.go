@@ -342,10 +342,14 @@ var hiddenMarks = []string{
 	radapp.AnnotationRestoreBegun, radapp.AnnotationRestoreFinished,
 }
 
-// unmarked removes those marks from an object of the owner.
+// unmarked removes those marks from an object of the owner, and the label that closes the held Service.
 func (c *proxyCall) unmarked(object map[string]any) map[string]any {
-	if o := (&unstructured.Unstructured{Object: object}); !isOwner(o, c.Owner) && !c.wasLeft(o) {
+	o := &unstructured.Unstructured{Object: object}
+	if !isOwner(o, c.Owner) && !c.wasLeft(o) {
 		return object
+	}
+	if c.target.holds(o) {
+		unstructured.RemoveNestedField(object, closingLabel...)
 	}
 	metadata, _ := object["metadata"].(map[string]any)
 	for _, field := range []string{"annotations", "labels"} {

@@ -100,6 +100,9 @@ func (c *proxyCall) create(ctx context.Context, desired *unstructured.Unstructur
 		return nil, err
 	}
 	SetOwner(desired, c.Owner)
+	if c.target.holds(c.handle.object) {
+		closeUnlessOpen(desired, nil)
+	}
 	if err := c.authorizeLive(ctx, desired.Object); err != nil {
 		return nil, err
 	}
@@ -227,6 +230,9 @@ func (c *proxyCall) prepareUpdate(desired, live *unstructured.Unstructured) erro
 		} else {
 			metadata[field] = map[string]any{OwnerKey: value}
 		}
+	}
+	if c.target.holds(live) {
+		closeUnlessOpen(desired, live)
 	}
 	if desired.GetResourceVersion() == "" {
 		desired.SetResourceVersion(live.GetResourceVersion())

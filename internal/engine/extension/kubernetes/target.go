@@ -26,6 +26,8 @@ type Target struct {
 	cache     *extension.RunCache
 	// batch is set during a preview that is part of one; see [extension.Resource].
 	batch *extension.RunCache
+	// heldService is as in [extension.Scope].
+	heldService string
 }
 
 // DefaultNamespace implements [extension.Target].
@@ -107,7 +109,7 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 	if err := t.admit(ctx, a, extension.Access{Write: true, Object: a.object.Object}); err != nil {
 		return objectHandle{}, err
 	}
-	return a, nil
+	return a, t.closeIfHeld(ctx, a)
 }
 
 // admit authorizes an access to a desired object, and caches the config ID that its reference needs.

@@ -147,6 +147,7 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 	j := &job{
 		module: m, owner: run.Owner, scope: run.Scope, guard: run.GuardWithOutputs(), progress: run.Progress,
 		configuration: configuration{Recipe: fmt.Sprintf("recipe %q (%s)", run.Definition.Name, run.Definition.Path), Settings: settings},
+		heldService:   run.Execution.HeldService,
 	}
 	if run.Request != nil {
 		j.conflicts, j.hashKey = run.Request.Conflicts, run.Request.HashKey

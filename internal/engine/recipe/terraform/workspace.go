@@ -85,6 +85,8 @@ type job struct {
 	// conflicts and hashKey are those of the run's request.
 	conflicts extension.Conflicts
 	hashKey   []byte
+	// heldService is that of the run's execution.
+	heldService string
 	// batch is shared by the plans of one change. It may be nil.
 	batch *extension.RunCache
 
@@ -242,7 +244,8 @@ func (w *workspace) connect(ctx context.Context) (*kubernetes.Target, error) {
 	if w.driver.o.Resolver == nil {
 		return nil, errors.New("this run has no cluster")
 	}
-	target, err := kubernetes.Resolve(ctx, extension.WithGuard(w.driver.o.Resolver, w.guard), w.scope)
+	resolver := extension.WithHeldService(extension.WithGuard(w.driver.o.Resolver, w.guard), w.heldService)
+	target, err := kubernetes.Resolve(ctx, resolver, w.scope)
 	if err == nil {
 		_, err = target.ConfigID(ctx) // The references of restored objects need the cached config ID.
 	}

@@ -69,6 +69,8 @@ type report struct {
 	Refused bool
 	// Terminating has a message if its pods run on deleted claims.
 	Terminating arm.TerminatingData
+	// opensService is as in [abandonment.State.OpensService].
+	opensService bool
 }
 
 // Reports holds the reports that are not empty, by the keys of their ids.
@@ -85,7 +87,7 @@ func (all Reports) add(r core.Resource) {
 	if resource.IsRetained(r) { // Nobody requests it, but its database still runs.
 		status.Data.Moves, status.Refused = status.Data.Reported(r), ""
 	}
-	if len(status.Data.Moves) == 0 && status.Refused == "" && status.PVCTerminating == "" {
+	if len(status.Data.Moves) == 0 && status.Refused == "" && status.PVCTerminating == "" && !status.Data.OpensService() {
 		return
 	}
 
@@ -96,7 +98,7 @@ func (all Reports) add(r core.Resource) {
 	terminating := arm.TerminatingData{
 		ResourceID: r.ID.String(), Application: r.Application.String(), Environment: r.Environment.String(), Message: status.PVCTerminating,
 	}
-	all[r.ID.Key()] = report{r.ID, r.Environment, status.Data.Moves, shown, status.Refused != "", terminating}
+	all[r.ID.Key()] = report{r.ID, r.Environment, status.Data.Moves, shown, status.Refused != "", terminating, status.Data.OpensService()}
 }
 
 // newReports returns a cache that reads nothing until somebody asks.

@@ -7,7 +7,9 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // This file makes the clients of a database wait for its restore, if a run finds that its data is lost.
@@ -36,7 +38,42 @@ func (r *run) holdAfterRebuild(ctx context.Context) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	return r.service.Reports.KeepHold(ctx, r.data, abandonment.NewHold(lost, now))
+	hold := abandonment.NewHold(lost, now)
+	hold.LastBackup = status.Backups.LastBackup
+	return r.service.Reports.KeepHold(ctx, r.data, hold)
+}
+
+// foreseeHold tells the run whether [run.observeHold] may find a hold after it. By then, a client could already have written to the
+// empty database through a Service that the run has created.
+func (r *run) foreseeHold(ctx context.Context) error {
+	status := record.StatusOf(r.data.Resource)
+	mayBeHeld := r.data.Resource.Owner.Kind == "Recipe" && status.Backups.Location != arm.BackupsInCluster
+	if !mayBeHeld || r.job.Operation.Kind.Recovery() != core.RecoveryRenew {
+		return nil
+	}
+	if err := r.data.ReadSettings(ctx); err != nil {
+		return err
+	}
+	if !r.data.Settings.KeepsRemovedData() {
+		return nil
+	}
+
+	kept, err := r.service.Reports.KeptHold(ctx, r.data)
+	if err != nil {
+		return err
+	}
+	r.job.HoldsClients = kept != nil
+	if kept != nil || !abandonment.MayBeRestored(r.data.Resource, status.Backups) {
+		return nil
+	}
+
+	survey, err := r.data.Clusters.Survey(ctx, r.data.Resource.ID, r.data.Outputs)
+	if err != nil { // The run reports a cluster that it cannot reach.
+		r.job.HoldsClients = true
+		return nil
+	}
+	r.job.HoldsClients = status.Data.LacksVolumes(abandoned.LiveStores(survey, status.Stale, status.Stale))
+	return nil
 }
 
 // observeHold adds the hold to the status of a successful run. earlier and known are the stores and the records from before that run.
@@ -68,5 +105,6 @@ func (r *run) observeHold(ctx context.Context, status *resource.Status, earlier 
 		remaining = append(remaining, from.MembersOf(slices.DeleteFunc(volumes, func(v record.Volume) bool { return v.Reclaimed }))...)
 	}
 	status.Data.HoldIfLost(emptied, remaining, r.service.Now().UTC())
+	status.Data.NoteLastBackup(status.Backups.LastBackup)
 	return nil
 }

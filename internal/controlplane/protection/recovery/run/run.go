@@ -102,6 +102,9 @@ func (r *run) surround(ctx context.Context, next worker.Controller) (worker.Outc
 	if err := r.before(ctx); err != nil {
 		return worker.Outcome{}, err
 	}
+	if err := r.foreseeHold(ctx); err != nil {
+		return worker.Outcome{}, err
+	}
 	if deletes {
 		r.warnOfOperators()
 	}

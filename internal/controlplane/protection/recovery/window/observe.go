@@ -107,6 +107,7 @@ func (k *reconciler) saveStores(
 	data.NoteLost(remaining)
 	if settings.KeepsRemovedData() && abandonment.MayBeRestored(stored, status.Backups) {
 		data.HoldIfLost(data.Emptied(status.Data.Stores), remaining, now)
+		data.NoteLastBackup(status.Backups.LastBackup)
 	}
 	return k.service.Provider.SaveData(ctx, stored, data)
 }
