@@ -155,6 +155,8 @@ const (
 	// ConditionConnectionUnconfirmed means that the workload has the connection data that was delivered last, because the
 	// server is down or a Recipe is not Ready.
 	ConditionConnectionUnconfirmed = "ConnectionUnconfirmed"
+	// ReasonRolledBack is the reason of that condition if a rollback has gone ahead of a Recipe's change that lacks its approval.
+	ReasonRolledBack = "RolledBack"
 	// ConditionVariablesOverridden means that the user set variables with the same names.
 	ConditionVariablesOverridden = "VariablesOverridden"
 	// ConditionVariableCollision means that two properties map to the same variable.

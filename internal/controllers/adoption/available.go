@@ -81,8 +81,11 @@ func (a *availableTemplates) has(id string) bool {
 	return id == a.current || slices.Contains(a.earlier, id)
 }
 
-// templateAvailable reports whether more pods are available than have an earlier template.
+// templateAvailable reports whether more pods are available than have an earlier template. A CronJob only needs to have its data.
 func (w *Snapshot) templateAvailable() bool {
+	if w.kind == cronJobKind {
+		return !w.held() && w.dataHash != ""
+	}
 	if w.kind.row.Runs != workload.Continuously || w.pause != notPaused || w.held() || !w.revisionsComplete {
 		return false
 	}
@@ -130,7 +133,7 @@ func (p *pass) readPast(ctx context.Context) error {
 
 // noteSchedule remembers a CronJob that has its data and no hold. One that an earlier release has held is never seen so, and stays held.
 func (p *pass) noteSchedule() {
-	if w := p.current; w.kind == cronJobKind && !w.held() && w.dataHash != "" {
+	if w := p.current; w.kind == cronJobKind && w.templateAvailable() {
 		p.session.scheduled = true
 	}
 }

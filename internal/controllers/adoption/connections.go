@@ -97,6 +97,13 @@ func (p *pass) findLastData(ctx context.Context, v *recipeView) (err error) {
 	if v.last, err = p.lastDelivery(ctx, v.recipe); err != nil {
 		return err
 	}
+	isStranded := p.facts.rollback && v.lacksApproval() && v.last.RecipeUID == ""
+	if isStranded && v.live.usable() {
+		if v.last, err = p.inheritDelivery(ctx, v.recipe); err != nil {
+			return err
+		}
+	}
+
 	isProvisioned := v.recipe.Spec.Values == nil && v.recipe.Spec.ValuesFrom == nil
 	if !v.last.usable() && isProvisioned && v.etag != "" {
 		v.last = v.live

@@ -155,8 +155,14 @@ func (f facts) dataOf(v recipeView) (delivery, dataSource) {
 func (f facts) passesChange(v recipeView) bool {
 	// Data from an unknown spec may be that of another database. Another recipe replaces the database, unless it has failed.
 	knownSpec := v.last.Spec.Inputs != ""
-	replaced := v.last.Spec.Recipe != digestOfRecipe(v.recipe).Recipe && !recipeNeedsCorrection(v.recipe)
-	return f.urgent() && knownSpec && !replaced && !v.lacksApproval()
+	sameRecipe := v.last.Spec.Recipe == digestOfRecipe(v.recipe).Recipe
+	switch {
+	case !f.urgent(), !knownSpec:
+		return false
+	case v.lacksApproval(): // The way back never waits for a second person, unless it leads to an empty database.
+		return f.rollback && sameRecipe && !v.recipe.WaitsToStartEmpty()
+	}
+	return sameRecipe || recipeNeedsCorrection(v.recipe)
 }
 
 // keptData leaves a running workload the data that it has of a Recipe which is gone or names another database, so that new data of

@@ -151,8 +151,6 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		{"its change has just begun", given{together, starts}, notReady, ""},
 		{"its change runs for long", given{together, runsLong}, notReady, earlier},
 		{"its change needs the server", given{together, unsent, serverDown}, "wait ServerUnavailable", earlier},
-		{"its change awaits approval", given{together, unapproved}, notReady, ""},
-		{"its change was rejected", given{together, recipeIs(radapp.ReasonPlanRejected, 0)}, notReady, ""},
 		{"its Secret names another host", given{unsent, otherValues, serverDown}, "wait ServerUnavailable", ""},
 		{"that host then awaits approval", given{unapproved, otherValues}, notReady, ""},
 		{"its change runs another recipe", given{together, otherRecipe, runsLong}, notReady, ""},
@@ -209,5 +207,30 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		check("a new template", c.want)
 		check("a rollback", cmp.Or(c.urgent, c.want), rollback)
 		check("a CronJob", cmp.Or(c.urgent, c.want), cronJob)
+	}
+}
+
+func TestOnlyARollbackToTheSameDatabasePassesAChangeWithoutApproval(t *testing.T) {
+	rollback := func(f *facts, _ *recipeView) { f.rollback = true }
+	for name, c := range map[string]struct {
+		given []circumstance
+		want  action
+	}{
+		"a rollback":       {[]circumstance{rollback}, actionUseEarlierData},
+		"a new template":   {nil, actionWait},
+		"a CronJob's next": {[]circumstance{func(f *facts, _ *recipeView) { f.scheduled = true }}, actionWait},
+		"another database": {[]circumstance{rollback, func(_ *facts, v *recipeView) { v.recipe.Spec.Environment = "other" }}, actionWait},
+		"another recipe":   {[]circumstance{rollback, func(_ *facts, v *recipeView) { v.recipe.Spec.Recipe = "other" }}, actionWait},
+		"an unknown spec":  {[]circumstance{rollback, func(_ *facts, v *recipeView) { v.last.Spec.Inputs = "" }}, actionWait},
+		"an image that needs approval itself": {[]circumstance{rollback, func(f *facts, _ *recipeView) {
+			f.server.failure = &core.Error{Code: core.CodeApprovalRequired}
+		}}, actionWait},
+	} {
+		for _, reason := range []string{radapp.ReasonWaitingForApproval, radapp.ReasonPlanRejected} {
+			together := []circumstance{recipeIs(reason, 0), func(_ *facts, v *recipeView) { v.cameWithChange = true }}
+			if got := decide(factsWith(t, slices.Concat(together, c.given))).action; got != c.want {
+				t.Errorf("%s, with the reason %s: got %q, want %q", name, reason, got, c.want)
+			}
+		}
 	}
 }

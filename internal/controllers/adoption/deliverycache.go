@@ -116,6 +116,29 @@ func (p *pass) lastReceived(ctx context.Context, recipe *radapp.Recipe) (deliver
 	return d, nil
 }
 
+// inheritDelivery returns the newest data that the namespace has received of a deleted Recipe with the same name and the same database. It
+// is for a Recipe that a rollback has created again, and whose resource the server still shows. It need not be usable.
+func (p *pass) inheritDelivery(ctx context.Context, recipe *radapp.Recipe) (newest delivery, _ error) {
+	secrets, err := p.secretsInNamespace(ctx)
+	if err != nil {
+		return delivery{}, err
+	}
+	for _, s := range secrets {
+		for _, d := range recordOf(s).Connections {
+			isOfPredecessor := d.Recipe == client.ObjectKeyFromObject(recipe).String() && d.Spec.sameDatabase(digestOfRecipe(recipe))
+			if isOfPredecessor && d.usable() && d.ReadAt.After(newest.ReadAt) {
+				newest = d
+			}
+		}
+	}
+
+	if newest.usable() {
+		newest.RecipeUID = recipe.UID
+		p.r.deliveries().add(p.key.Namespace, newest)
+	}
+	return newest, nil
+}
+
 // revokeDeliveries makes sure that no process recalls the data of a Recipe in the workload's namespace. Running pods keep it.
 func (p *pass) revokeDeliveries(ctx context.Context, recipe *radapp.Recipe) error {
 	if d, _ := p.r.deliveries().get(recipe.UID, p.key.Namespace); d.revoked {

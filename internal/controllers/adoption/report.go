@@ -1,6 +1,7 @@
 package adoption
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -87,6 +88,8 @@ func (p *pass) reportDecision() {
 		case v.source != recalled:
 		case v.cause == "":
 			rep.warnOfOutage(v.err)
+		case p.facts.rollback && v.lacksApproval() && d.proceeds():
+			rep.warnOfRollback(v)
 		default:
 			rep.warn(radapp.ConditionConnectionUnconfirmed, v.cause+", so the workload has the data that was delivered last")
 		}
@@ -94,6 +97,13 @@ func (p *pass) reportDecision() {
 	for _, f := range p.intent.Problems {
 		rep.warn(radapp.ConditionUnknownAnnotation, f.Message)
 	}
+}
+
+// warnOfRollback says that a rollback has passed the change of a Recipe that lacks its approval.
+func (rep *report) warnOfRollback(v recipeView) {
+	rep.warn(radapp.ConditionConnectionUnconfirmed, "the rollback has the connection data that was delivered last, and only the change of "+
+		"Recipe "+v.Recipe+" remains, which needs approval")
+	meta.FindStatusCondition(rep.warnings, radapp.ConditionConnectionUnconfirmed).Reason = radapp.ReasonRolledBack
 }
 
 // warnOfOutage says once that the server has not confirmed the workload's data.
@@ -168,7 +178,7 @@ func (rep *report) status(w *Snapshot, record pairing.Record, now time.Time) wor
 		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the container resource and the connection data are up to date")
 	}
 	for _, w := range rep.warnings {
-		add(w.Type, metav1.ConditionTrue, w.Type, w.Message)
+		add(w.Type, metav1.ConditionTrue, cmp.Or(w.Reason, w.Type), w.Message)
 	}
 	if rep.stalled {
 		add(radapp.ConditionStalled, metav1.ConditionTrue, rep.reason, rep.message)
