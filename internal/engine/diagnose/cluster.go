@@ -126,7 +126,18 @@ func (q *inquiry) get(ctx context.Context, id core.ID) (*object, error) {
 }
 
 // list reads objects of a kind in the namespace of near. If that fails, it records what it has skipped.
-func (q *inquiry) list(ctx context.Context, near *object, group, kind string, options metav1.ListOptions) (all []*object) {
+func (q *inquiry) list(ctx context.Context, near *object, group, kind string, options metav1.ListOptions) []*object {
+	all, err := q.tryList(ctx, near, group, kind, options)
+	what := fmt.Sprintf("the %ss of namespace %s: ", kind, near.GetNamespace())
+	if isForbidden(err) {
+		q.skip(what + "permission to list them is missing")
+	} else if err != nil {
+		q.skip(what + err.Error())
+	}
+	return all
+}
+
+func (q *inquiry) tryList(ctx context.Context, near *object, group, kind string, options metav1.ListOptions) (all []*object, _ error) {
 	options.Limit = maxListed
 	collection := near.sibling(group, kind, "")
 	t, err := q.target(ctx, collection)
@@ -137,15 +148,10 @@ func (q *inquiry) list(ctx context.Context, near *object, group, kind string, op
 			return t.InspectAll(ctx, groupKind(collection), near.GetNamespace(), options)
 		})
 	}
-	if what := fmt.Sprintf("the %ss of namespace %s: ", kind, near.GetNamespace()); isForbidden(err) {
-		q.skip(what + "permission to list them is missing")
-	} else if err != nil {
-		q.skip(what + err.Error())
-	}
 	for i := range items[:min(len(items), maxListed)] { // A cluster may ignore the limit.
 		all = append(all, &object{&items[i], near.sibling(group, kind, items[i].GetName())})
 	}
-	return all
+	return all, err
 }
 
 // delegate has another party explain an object that could not be read because of err.

@@ -131,6 +131,9 @@ func (q *inquiry) examineContainer(ctx context.Context, l link, pod *corev1.Pod,
 		return l.fails(reason, container+" cannot pull its image "+p.Image,
 			"check the image name and the pull secrets: "+podObject(pod).Kubectl("describe"))
 	case detail != "":
+		if writer := q.awaitedSecret(ctx, l.object, p.Detail); writer != nil {
+			return l.because(reason, container+" cannot start: "+detail, writer)
+		}
 		return l.fails(reason, container+" cannot start: "+detail, "provide what the message names, or correct the pod template")
 	}
 	return l.fails(reason, container+" cannot start: "+reason, podObject(pod).readEvents())
@@ -177,6 +180,9 @@ func (q *inquiry) unreadyPod(ctx context.Context, l link, pod *corev1.Pod) *link
 		}
 		if name, ok := q.createdConfigMap(ctx, l.object, e.Message); ok {
 			return l.fails(reasonStarting, "it has waited for ConfigMap "+name+", which exists now", "wait; the node tries again within two minutes")
+		}
+		if writer := q.awaitedSecret(ctx, l.object, e.Message); writer != nil {
+			return l.because(reasonStarting, "it cannot start: "+e.Message, writer)
 		}
 		if e.Message != "" {
 			describe = "provide what the message names, or correct the pod template"

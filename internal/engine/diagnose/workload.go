@@ -35,7 +35,7 @@ func ObjectOf(w *workload.Workload) Object {
 func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *workload.Workload) *link {
 	a := w.Assess()
 	var connections []*link
-	var paired, rollout, used *link
+	var paired, rollout, used, restore *link
 	own := l // The parallel steps must not share l, which followPaired changes.
 	q.parallel(func() { rollout = q.examineRollout(ctx, own, w) }, func() {
 		connections = each(q, afford(q, w.Intent.Connections), func(c workload.Connection) *link {
@@ -49,9 +49,12 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 		if w.Intent.Adopted && a.Status.Container != "" {
 			paired = q.followPaired(ctx, p, &l, a.Status.Container)
 		}
-	})
+	}, func() { restore = q.awaitedRestore(ctx, own.object, &w.Template().Spec) })
 	rollout.ID, rollout.operation, rollout.resource = l.ID, l.operation, l.resource
 	dependency := cmp.Or(firstFailing(connections...), used)
+	if rollout.failing() {
+		dependency = cmp.Or(dependency, restore)
+	}
 	switch {
 	case a.State == workload.Deleting:
 		return deleting(l, w)
@@ -67,13 +70,22 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 		dependency = paired
 	}
 	if dependency != nil {
-		return l.because(reasonDependencyNotReady, rollout.Message+", and something that it uses is not ready", dependency)
+		return l.because(reasonDependencyNotReady, despiteDependency(rollout, a), dependency)
 	}
 	if ignored := IgnoredAnnotations(w); len(ignored) > 0 {
 		return l.fails(ignored[0].Reason, ignored[0].Message, ignored[0].NextStep)
 	}
 	rollout.unexplained = rollout.failing()
 	return rollout
+}
+
+// despiteDependency describes a workload that uses something which is not ready.
+func despiteDependency(rollout *link, a workload.Assessment) string {
+	c := meta.FindStatusCondition(a.Status.Conditions, radapp.ConditionConnectionUnconfirmed)
+	if rollout.ready && c != nil && c.Reason == radapp.ReasonRolledBack {
+		return "its pods are back: " + c.Message
+	}
+	return rollout.Message + ", and something that it uses is not ready"
 }
 
 // examineConnection trusts the controller's report of a missing Recipe, which reveals nothing about other namespaces.
