@@ -122,6 +122,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.start(ctx, "namespace", e.checkNamespace)
 		e.start(ctx, "Recipes", e.checkRecipes)
 		e.start(ctx, "PVCs", e.checkClaims)
+		e.start(ctx, "PodDisruptionBudgets", e.checkBudgets)
 		e.start(ctx, "DeploymentTemplates", e.checkTemplates)
 		e.startWorkloadChecks(ctx)
 		e.startGitOpsChecks(ctx)
@@ -177,6 +178,13 @@ func (e *examination) add(f Finding) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.report.Findings = append(e.report.Findings, &f)
+}
+
+// note records advice from a check that runs beside others.
+func (e *examination) note(text string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.report.Notes = append(e.report.Notes, diagnose.Clean(text))
 }
 
 func (e *examination) skip(check, reason string) {

@@ -56,6 +56,9 @@ func (e *examination) checkWorkload(ctx context.Context, w *workload.Workload) {
 	if a.State == workload.Deleting || a.Reason == workload.ReasonCompleted {
 		return
 	}
+	if managed && e.noteOutdatedHook(ctx, w, a) {
+		return
+	}
 	e.addWarnings(w, a)
 	e.noteLiterals(w)
 	e.collectBypass(w)
