@@ -39,7 +39,11 @@ A move stays in the list until it is undone or acknowledged.`,
 			t.Empty = "No data is abandoned."
 			names := []string{}
 			for _, a := range all {
-				t.Add(a.Name, ui.NameAndType(a.ResourceID), environmentName(a.Environment), ui.FormatTime(a.Time), summaryOf(a))
+				summary := summaryOf(a)
+				if a.Held {
+					summary += "; its clients wait"
+				}
+				t.Add(a.Name, ui.NameAndType(a.ResourceID), environmentName(a.Environment), ui.FormatTime(a.Time), summary)
 				names = append(names, a.Name)
 			}
 			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {
@@ -62,9 +66,6 @@ A move stays in the list until it is undone or acknowledged.`,
 // summaryOf returns the sentence of a move's message that precedes the advice.
 func summaryOf(a arm.Abandonment) string {
 	summary, _, _ := strings.Cut(a.Message, ". ")
-	if a.Held {
-		summary += "; its clients wait"
-	}
 	return summary
 }
 
