@@ -18,6 +18,8 @@ type Explanation struct {
 	NextStep string `json:"nextStep,omitempty"`
 	// Operation is the latest operation that matters to the chain, if there is one.
 	Operation *Operation `json:"operation,omitempty"`
+	// Rollout is the unfinished rollout that has changed the last resource with a recipe in the chain, if that is not ready.
+	Rollout *RolloutRef `json:"rollout,omitempty"`
 	// Events are the latest Kubernetes events of the objects in the chain, newest first.
 	Events []Event `json:"events,omitempty"`
 	// Cloud lists the subject's cloud identity, its grants and its resources in clouds as Radial has recorded them. No cloud is asked.

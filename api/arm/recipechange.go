@@ -156,6 +156,13 @@ type Rollout struct {
 	RequestID string `json:"requestId,omitempty"`
 }
 
+// RolloutRef names the rollout of a recipe.
+type RolloutRef struct {
+	RecipeRef
+	// RecipeSet is the id of the environment or the recipe pack in which the recipe is registered.
+	RecipeSet string `json:"recipeSet"`
+}
+
 // RolloutFailure is a resource that failed in a rollout. ID is empty if the caller may not read it.
 type RolloutFailure struct {
 	ID      string `json:"id,omitempty"`
@@ -170,7 +177,9 @@ const (
 	RolloutStopped   = "Stopped"
 	RolloutSucceeded = "Succeeded"
 	RolloutUndoing   = "Undoing"
-	RolloutUndone    = "Undone"
+	// RolloutUndone means that the resources are ready with the registered recipe, and RolloutUndoFailed that some are not.
+	RolloutUndone     = "Undone"
+	RolloutUndoFailed = "UndoFailed"
 	// RolloutSuperseded means that the recipe was unregistered, or registered with another template.
 	RolloutSuperseded = "Superseded"
 )

@@ -106,7 +106,7 @@ func (s *Server) relay() relay.Relay {
 func (s *Server) whatIf() *preview.Service {
 	service := &preview.Service{
 		Resources: s.resources, Types: s.o.Types, Auth: s.o.Auth, Limits: s.o.Deployments.WhatIf,
-		Registrations: registration.New(s.provider), Previews: s.previews, Now: s.o.Now,
+		Registrations: registration.New(s.provider), Previews: s.previews, History: s.o.Store, Now: s.o.Now,
 		ExplainUndo: func(ctx context.Context, owner core.ID, changes []change.Change) {
 			s.recovery.Undo.Explain(ctx, owner, changes)
 		},

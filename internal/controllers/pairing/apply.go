@@ -78,6 +78,8 @@ func decide(s snapshot) (action, string) {
 		}
 	}
 	switch {
+	case failed && s.record.Failure.isOfRun() && s.live != nil && succeeded(s.live):
+		return actPut, "the server has repeated the failed run with success"
 	case failed && !s.retryDue:
 		return actBackOff, "the last attempt failed"
 	case failed:

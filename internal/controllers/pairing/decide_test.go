@@ -65,6 +65,10 @@ func TestDecideChoosesNextAction(t *testing.T) {
 		"FailedDue":    {"a failure is retried when due", snapshot{live: live("Failed"), record: failure("env-1"), retryDue: true}, actPut},
 		"FailedDueOnSucceeded": {"a failed update is retried although the old state is Succeeded", snapshot{live: live("Succeeded"),
 			record: Record{AppliedHash: hash, Failure: &Failure{Hash: hash, RetryOn: "env-1"}}, retryDue: true}, actPut},
+		"RepeatedByServer": {"a write that an undo has superseded and repeated needs no delay", snapshot{live: live("Succeeded"),
+			record: Record{Failure: &Failure{Hash: hash, RetryOn: "env-1", Code: core.CodeCanceled}}}, actPut},
+		"RefusedOnSucceeded": {"a refusal is not retried early although the old state is Succeeded", snapshot{live: live("Succeeded"),
+			record: Record{Failure: &Failure{Hash: hash, RetryOn: "env-1", Code: core.CodeInvalidContent}}}, actBackOff},
 		"FailedElsewhere": {"a failure is retried at once when the environment changes",
 			snapshot{live: live("Failed"), record: failure("env-0"), retryDue: false}, actPut},
 		"Foreign": {"another object's resource is left unchanged", snapshot{live: live("Succeeded", func(r *arm.Resource) {

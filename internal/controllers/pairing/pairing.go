@@ -149,6 +149,11 @@ type Failure struct {
 // isFinal reports whether only a new request repeats the attempt.
 func (f *Failure) isFinal() bool { return f.Code == core.CodeDeletionProtected }
 
+// isOfRun reports whether the server had accepted the request, so that the resource has failed too.
+func (f *Failure) isOfRun() bool {
+	return f.Code == core.CodeCanceled || f.Code == core.CodeRecipeDeployment
+}
+
 // isDue reports whether the same request is to be repeated.
 func (f *Failure) isDue(now time.Time) bool { return !f.isFinal() && !now.Before(f.RetryAt) }
 

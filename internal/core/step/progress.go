@@ -11,6 +11,9 @@ const notReady = "not ready: "
 // OnlyWaits is the line with which a run says that it has nothing to do but to wait for readiness. It follows the reason for that wait.
 const OnlyWaits = "waiting only for objects to become ready"
 
+// UsesRollout is the line with which a run says that an unfinished rollout has changed its recipe.
+const UsesRollout = "using the change of an unfinished rollout of the recipe"
+
 // causes maps the words in the reason for a wait to what the run waits for. The first match counts. Kubernetes writes a part of each
 // reason, so it has no code.
 var causes = []struct{ words, progress string }{

@@ -76,6 +76,8 @@ type Sources struct {
 	WorstMember func(ctx context.Context, id core.ID) (string, error)
 	// PossibleCauses returns the failed targets of the informing edges of a workload's resource. Without it, Delegate is asked.
 	PossibleCauses func(ctx context.Context, id core.ID) ([]arm.Cause, error)
+	// Rollout returns the unfinished rollout that has changed a resource, or nil. Without it, Delegate is asked.
+	Rollout func(ctx context.Context, id core.ID) (*arm.RolloutRef, error)
 	// ServiceCluster is the name of the cluster that runs services. It defaults to [core.LocalCluster].
 	ServiceCluster string
 }
@@ -220,6 +222,7 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 	for _, fact := range cloudFacts(first.resource) {
 		out.Cloud = append(out.Cloud, boundCause(fact))
 	}
+	q.addRollout(ctx, &out, first)
 	out.PossibleCauses = q.possibleCauses(ctx, first)
 	out.Warnings, out.Backups = q.warnings, q.backups
 	slices.Sort(q.skipped)

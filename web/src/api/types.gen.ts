@@ -369,6 +369,7 @@ export interface Explanation {
   possibleCauses?: Cause[];
   nextStep?: string;
   operation?: Operation;
+  rollout?: RolloutRef;
   events?: Event[];
   cloud?: Cause[];
   drift?: Cause[];
@@ -713,6 +714,12 @@ export interface Rollout {
 export interface RolloutFailure {
   id?: string;
   message: string;
+}
+
+export interface RolloutRef {
+  resourceType: string;
+  name?: string;
+  recipeSet: string;
 }
 
 export interface RuleSummary {

@@ -95,7 +95,8 @@ func runRolloutAction(
 		case outages > 0:
 			term.ReportWaiting("the server is unavailable; the rollout continues when it is back")
 		case r.State == arm.RolloutUndoing:
-			term.ReportWaiting("the server is returning the resources to " + ui.Printable(r.From))
+			term.ReportWaiting("the server is returning the resources to " + ui.Printable(r.From) +
+				"; radial operation list --live shows what it waits for")
 		case r.Stage > 0:
 			term.ReportWaiting(fmt.Sprintf("the server is running stage %d; %s", r.Stage, rolloutProgress(r)))
 		}
@@ -148,7 +149,8 @@ func rolloutError(r arm.Rollout, in resolve.Resource) error {
 	case r.State == arm.RolloutSuperseded:
 		return fmt.Errorf("the rollout ended because the registration of recipe %q was changed", r.Name)
 	case len(r.Failures) > 0:
-		return fmt.Errorf("%s failed with the registered recipe too (see radial operation list)", ui.Pluralize(len(r.Failures), "resource"))
+		return fmt.Errorf("the registered recipe applies again, but the undo failed for %s: radial why NAME gives the cause",
+			ui.Pluralize(len(r.Failures), "resource"))
 	}
 	return nil
 }

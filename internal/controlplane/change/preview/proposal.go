@@ -51,24 +51,26 @@ type RefreshPreview struct {
 	// Rows, if the outputs may change, holds the resource after the refresh and its recipe set after the proposal, for a [Draft].
 	// They contain secrets.
 	Rows []Row
-	// Nested has, in the result of [previewProposal], the operations of the control plane resources that the recipe writes or deletes.
+	// Nested has, in the result of [Service.previewProposal], the operations of the control plane resources that the recipe writes or deletes.
 	Nested []Outcome
 }
 
-// previewRun is the state of one call of [previewProposal].
+// previewRun is the state of one call of [Service.previewProposal].
 type previewRun struct {
 	*provision.Controller
-	proposal registration.Proposal
-	batch    *extension.RunCache
+	proposal  registration.Proposal
+	batch     *extension.RunCache
+	refreshes *refresh.Service
 }
 
 // previewProposal predicts the refresh that a proposal would cause, or returns the error with which the recipe would
 // fail. It writes nothing. The previews of one proposal share batch. The resource's secrets are added to the redaction
 // set of ctx, with which the caller must redact the result and the error.
-func previewProposal(
-	ctx context.Context, c *provision.Controller, id core.ID, proposal registration.Proposal, batch *extension.RunCache,
+func (s *Service) previewProposal(
+	ctx context.Context, id core.ID, proposal registration.Proposal, batch *extension.RunCache,
 ) (out RefreshPreview, err error) {
-	v := &previewRun{c, proposal, batch}
+	c := s.Resources
+	v := &previewRun{c, proposal, batch, refresh.New(c).ForRollouts(s.History)}
 	engine, ok := c.Recipes().(previewer)
 	if !ok {
 		return out, recipe.ErrNoPreview
@@ -162,7 +164,7 @@ func predictMoves(ctx context.Context, p *resource.Provider, r *resource.Opened,
 // loadRefresh returns the request with which the proposal would refresh a resource, and whether its inputs would
 // change. The error says why the resource would not be refreshed.
 func (v *previewRun) loadRefresh(ctx context.Context, id core.ID) (r *resource.Opened, req recipe.Request, runs bool, err error) {
-	p, refreshes := v.Provider(), refresh.New(v.Controller)
+	p, refreshes := v.Provider(), v.refreshes
 	stored, live, err := p.Store.Get(ctx, id)
 	switch {
 	case err != nil:
@@ -170,7 +172,7 @@ func (v *previewRun) loadRefresh(ctx context.Context, id core.ID) (r *resource.O
 		err = errors.New("it is retained")
 	case stored.State == core.StateDeleting:
 		err = errors.New("it is being deleted")
-	case live == nil && refresh.AwaitsWrite(stored):
+	case live == nil && refresh.AwaitsWrite(stored) && !v.undoRepeats(ctx, id):
 		err = errors.New("its last write did not succeed, so it gets the change with its next write")
 	default:
 		r, err = p.Open(ctx, stored)
@@ -193,6 +195,15 @@ func (v *previewRun) loadRefresh(ctx context.Context, id core.ID) (r *resource.O
 		return r, req, r.State != core.StateSucceeded || !maps.Equal(recorded.Hashes, inputs.Hashes), err
 	}
 	return r, req, true, err
+}
+
+// undoRepeats reports whether the proposal is the preview of an undo that would repeat the failed write of a resource.
+func (v *previewRun) undoRepeats(ctx context.Context, id core.ID) bool {
+	if !v.proposal.Empty {
+		return false
+	}
+	stranded, _ := v.refreshes.IsStranded(ctx, id) // The caller of the preview learns of an outage from its context.
+	return stranded
 }
 
 // openRecipeSet implements [recipe.Request].OpenParameters as if the proposal were registered.

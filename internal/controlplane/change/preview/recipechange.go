@@ -150,7 +150,7 @@ func (s *Service) previewRefresh(
 		return RefreshPreview{}, err
 	}
 	defer leave()
-	return previewProposal(ctx, s.Resources, id, proposal, batch)
+	return s.previewProposal(ctx, id, proposal, batch)
 }
 
 // forecastOf converts the outcome of an operation, and redacts it with the secrets of ctx.

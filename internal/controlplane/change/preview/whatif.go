@@ -25,6 +25,7 @@ type Service struct {
 	Resources     *provision.Controller
 	Registrations registration.Registrations
 	Types         *manifest.Registry
+	History       store.History
 	Now           func() time.Time
 	// Auth decides what a caller may have previewed. It is nil in developer mode.
 	Auth *auth.Authorizer

@@ -13,34 +13,49 @@ import (
 // outageDelay is the pause after rollouts could not be advanced.
 const outageDelay = time.Second
 
+// recheckBackoff paces the checks of what the change feed does not announce, such as that an operation has begun to wait for readiness.
+var recheckBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: time.Second}
+
 // rollouts tracks the environments and recipe packs that may have a rollout in progress.
 type rollouts struct {
 	*Service
 	// active holds their IDs by key. It is incomplete while stale is set.
 	active map[string]core.ID
 	stale  bool
-	known  knownProgress
+	known  *knownProgress
+	// advanced is when the rollouts were last advanced.
+	advanced time.Time
 }
 
 // Run advances the rollouts of recipes until ctx is done. Any number of processes can call it.
 func (s *Service) Run(ctx context.Context) {
-	r := &rollouts{Service: s, active: map[string]core.ID{}, known: knownProgress{}}
+	r := &rollouts{Service: s, active: map[string]core.ID{}, known: newKnownProgress()}
 	changes := s.Feed.Subscribe(0) // The first batch is a reset.
+	rechecks := 0
 	for failed := false; ctx.Err() == nil; {
 		wait, cancel := ctx, func() {}
 		if failed {
 			wait, cancel = context.WithTimeout(ctx, outageDelay)
+		} else if rechecks > 0 {
+			wait, cancel = context.WithDeadline(ctx, r.advanced.Add(recheckBackoff.Delay(rechecks-1)))
 		}
 		batch, _ := changes.Next(wait)
+		due := wait.Err() != nil
 		cancel()
-		if !r.observe(batch) && !failed {
+		if !r.observe(batch) && !failed && !due {
 			continue
 		}
+
 		err := r.advanceAll(ctx)
 		if err != nil && !failed && ctx.Err() == nil {
 			s.Log.Warn("cannot advance the rollouts of recipes; retrying", "error", err.Error())
 		}
 		failed = err != nil
+
+		rechecks++
+		if !r.known.recheck {
+			rechecks = 0
+		}
 	}
 }
 
@@ -60,6 +75,8 @@ func (r *rollouts) observe(batch changefeed.Batch) (relevant bool) {
 }
 
 func (r *rollouts) advanceAll(ctx context.Context) (failure error) {
+	defer func() { r.advanced = time.Now() }()
+	r.known.recheck = false
 	if r.stale {
 		for _, name := range r.Types.Types() {
 			if !application.RegistersRecipes(name) {

@@ -9,30 +9,36 @@ import (
 
 // knownProgress holds the progress of running and updated resources by their keys. Without it, the end of each operation would
 // read all resources of the stage again.
-type knownProgress map[string]refresh.Progress
+type knownProgress struct {
+	byKey map[string]refresh.Progress
+	// recheck is set when a resource must be read again even if the feed reports no change. The caller resets it.
+	recheck bool
+}
+
+func newKnownProgress() *knownProgress { return &knownProgress{byKey: map[string]refresh.Progress{}} }
 
 // forget drops what a batch of changes may have outdated.
-func (k knownProgress) forget(batch changefeed.Batch) {
+func (k *knownProgress) forget(batch changefeed.Batch) {
 	if batch.Reset {
-		clear(k)
+		clear(k.byKey)
 	}
 	for _, c := range batch.Changes {
-		if len(k) == 0 {
+		if len(k.byKey) == 0 {
 			return
 		}
-		delete(k, c.ID.Key())
+		delete(k.byKey, c.ID.Key())
 		if application.RegistersRecipes(c.ID.Type()) {
-			clear(k)
+			clear(k.byKey)
 		}
 	}
 }
 
 // sumUp returns the result of a stage. Known progress can only keep a stage waiting: before it ends, every resource is read again.
-func (k knownProgress) sumUp(resources []core.ID, read func(core.ID) (refresh.Progress, error)) (stageResult, error) {
+func (k *knownProgress) sumUp(resources []core.ID, read func(core.ID) (refresh.Progress, error)) (stageResult, error) {
 	var stage stageResult
 	readAll := true
 	for _, id := range resources {
-		if progress, found := k[id.Key()]; found {
+		if progress, found := k.byKey[id.Key()]; found {
 			stage.add(id, progress)
 			readAll = false
 			continue
@@ -43,8 +49,10 @@ func (k knownProgress) sumUp(resources []core.ID, read func(core.ID) (refresh.Pr
 			return stage, err
 		}
 		stage.add(id, progress)
-		if progress.Running || progress.State == refresh.ProgressUpdated {
-			k[id.Key()] = progress
+		if progress.Recheck {
+			k.recheck = true
+		} else if progress.Running || progress.State == refresh.ProgressUpdated {
+			k.byKey[id.Key()] = progress
 		}
 	}
 
@@ -53,7 +61,7 @@ func (k knownProgress) sumUp(resources []core.ID, read func(core.ID) (refresh.Pr
 		return stage, nil
 	}
 	for _, id := range resources {
-		delete(k, id.Key())
+		delete(k.byKey, id.Key())
 	}
 	if readAll {
 		return stage, nil

@@ -19,7 +19,7 @@ func TestStageReadsOnlyWhatChangedUntilItEnds(t *testing.T) {
 		stored[fmt.Sprint(i)] = refresh.Progress{State: refresh.ProgressPending, Running: true}
 	}
 	changeOf := func(id core.ID) changefeed.Batch { return changefeed.Batch{Changes: []store.Change{{ID: id}}} }
-	known := knownProgress{}
+	known := newKnownProgress()
 	step := func(batch changefeed.Batch, wantReads string) stageResult {
 		t.Helper()
 		known.forget(batch)
@@ -49,7 +49,23 @@ func TestStageReadsOnlyWhatChangedUntilItEnds(t *testing.T) {
 	// The change feed has not delivered this failure yet.
 	stored["0"] = refresh.Progress{State: refresh.ProgressFailed}
 	stored["2"] = refresh.Progress{State: refresh.ProgressUpdated}
-	if stage := step(changeOf(caches[2]), "2012"); len(stage.failures) != 1 || stage.updated != 2 || len(known) != 0 {
-		t.Errorf("the stage ended with %+v and %d known resources, want one failure, two updates and none", stage, len(known))
+	if stage := step(changeOf(caches[2]), "2012"); len(stage.failures) != 1 || stage.updated != 2 || len(known.byKey) != 0 {
+		t.Errorf("the stage ended with %+v and %d known resources, want one failure, two updates and none", stage, len(known.byKey))
+	}
+}
+
+func TestResourceThatAsksForARecheckIsReadWithoutAChange(t *testing.T) {
+	known, reads := newKnownProgress(), 0
+	for range 2 {
+		_, err := known.sumUp(caches("a"), func(core.ID) (refresh.Progress, error) {
+			reads++
+			return refresh.Progress{State: refresh.ProgressPending, Running: true, Recheck: true}, nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if reads != 2 || !known.recheck {
+		t.Errorf("the resource was read %d times, and recheck is %t; want twice and true", reads, known.recheck)
 	}
 }

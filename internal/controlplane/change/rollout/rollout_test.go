@@ -43,6 +43,7 @@ func TestEachActionIsAllowedOnlyInItsStates(t *testing.T) {
 		arm.RolloutSucceeded:  {arm.RolloutSucceeded, conflict, conflict, conflict},
 		arm.RolloutUndoing:    {arm.RolloutUndoing, conflict, conflict, conflict},
 		arm.RolloutUndone:     {arm.RolloutUndone, conflict, conflict, conflict},
+		arm.RolloutUndoFailed: {arm.RolloutUndoFailed, conflict, conflict, conflict},
 		arm.RolloutSuperseded: {arm.RolloutSuperseded, conflict, conflict, conflict},
 	} {
 		var got []string
@@ -139,6 +140,29 @@ func TestStageEndsWhenAllResourcesAreDoneOrOneFails(t *testing.T) {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestUndoIsUndoneOnlyWhenNoResourceIsPendingOrHasFailed(t *testing.T) {
+	type states = []refresh.ProgressState
+	for name, c := range map[string]struct {
+		progress states
+		want     string
+	}{
+		"all are back":                     {states{refresh.ProgressUpdated, refresh.ProgressSkipped}, arm.RolloutUndone},
+		"one has failed":                   {states{refresh.ProgressUpdated, refresh.ProgressFailed}, arm.RolloutUndoFailed},
+		"a failure does not stop the rest": {states{refresh.ProgressPending, refresh.ProgressFailed}, arm.RolloutUndoing},
+	} {
+		r := inState(arm.RolloutUndoing)
+		var result stageResult
+		for i, id := range caches("ab") {
+			result.add(id, refresh.Progress{State: c.progress[i]})
+		}
+
+		ended := endUndo(r.Rollout, result)
+		if r.State != c.want || ended == (c.want == arm.RolloutUndoing) || (len(r.Failures) > 0) != (c.want == arm.RolloutUndoFailed) {
+			t.Errorf("%s: got %s with the failures %v, and ended is %t; want %s", name, r.State, r.Failures, ended, c.want)
+		}
 	}
 }
 

@@ -30,6 +30,7 @@ type Registrations interface {
 // Resources starts the refresh of one resource. It is implemented by [refresh.Service], which documents the methods.
 type Resources interface {
 	CatchUp(ctx context.Context, id core.ID, recipeName string) (refresh.Progress, error)
+	Revert(ctx context.Context, id core.ID, recipeName string) (refresh.Progress, error)
 	RetryFailed(ctx context.Context, id core.ID) error
 }
 

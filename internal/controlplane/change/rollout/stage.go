@@ -17,7 +17,7 @@ import (
 // advanceRecipeSet takes the next step of each rollout in a recipe set, and reports whether one is in progress. It must
 // then be called again when a resource or the recipe set changes. It decides from the stored state alone, so any number
 // of processes can call it.
-func (s *Service) advanceRecipeSet(ctx context.Context, recipeSet core.ID, known knownProgress) (active bool, err error) {
+func (s *Service) advanceRecipeSet(ctx context.Context, recipeSet core.ID, known *knownProgress) (active bool, err error) {
 	ctx, secrets := redact.With(ctx)
 	stored, _, err := s.Store.Get(ctx, recipeSet)
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
@@ -33,13 +33,13 @@ func (s *Service) advanceRecipeSet(ctx context.Context, recipeSet core.ID, known
 	return active, secrets.Error(err)
 }
 
-func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef, known knownProgress) error {
+func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef, known *knownProgress) error {
 	r, err := s.Registrations.LoadRollout(ctx, recipeSet, ref)
 	switch {
 	case err != nil:
 		return err
 	case r.State == arm.RolloutUndoing:
-		return s.finishUndo(ctx, r)
+		return s.advanceUndo(ctx, r, known)
 	case r.Applies() && r.Superseded:
 		r.State, r.Failures = arm.RolloutSuperseded, nil
 		return s.Registrations.SaveRollout(ctx, r)
@@ -47,7 +47,7 @@ func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.Recipe
 		return nil
 	}
 
-	stage, err := known.sumUp(r.Current, func(id core.ID) (refresh.Progress, error) { return s.catchUp(ctx, r, id) })
+	stage, err := known.sumUp(r.Current, progressBy(ctx, r, s.Resources.CatchUp))
 	if err != nil {
 		return err
 	}
@@ -67,14 +67,18 @@ func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.Recipe
 	return s.complete(ctx, r)
 }
 
-// catchUp returns the progress of a resource. The approval of one environment does not hold up the rollout of a pack for the others,
-// so a resource that lacks it is skipped, and follows when its own plan is approved.
-func (s *Service) catchUp(ctx context.Context, r *registration.LoadedRollout, id core.ID) (refresh.Progress, error) {
-	progress, err := s.Resources.CatchUp(ctx, id, r.Name)
-	if progress.Unapproved && recipe.IsPack(r.RecipeSet.Type()) {
-		return refresh.Progress{State: refresh.ProgressSkipped}, err
+// progressBy returns the function that advances one resource of a rollout with step. The approval of one environment does not hold up the
+// rollout of a pack for the others, so a resource that lacks it is skipped, and follows when its own plan is approved.
+func progressBy(
+	ctx context.Context, r *registration.LoadedRollout, step func(context.Context, core.ID, string) (refresh.Progress, error),
+) func(core.ID) (refresh.Progress, error) {
+	return func(id core.ID) (refresh.Progress, error) {
+		progress, err := step(ctx, id, r.Name)
+		if progress.Unapproved && recipe.IsPack(r.RecipeSet.Type()) {
+			return refresh.Progress{State: refresh.ProgressSkipped}, err
+		}
+		return progress, err
 	}
-	return progress, err
 }
 
 // stageResult sums up the resources of a stage. Those that it does not mention are skipped.
@@ -137,24 +141,35 @@ func (s *Service) complete(ctx context.Context, r *registration.LoadedRollout) e
 	return s.Registrations.SaveRollout(ctx, r)
 }
 
-// finishUndo ends a rollout once the resources that it had reached have run the registered recipe.
-func (s *Service) finishUndo(ctx context.Context, r *registration.LoadedRollout) error {
+// advanceUndo returns all resources that a rollout had reached to the registered recipe at once, and ends the rollout when they have
+// run it.
+func (s *Service) advanceUndo(ctx context.Context, r *registration.LoadedRollout, known *knownProgress) error {
 	users, err := s.Registrations.UsersOf(ctx, r.RecipeSet, r.RecipeRef)
 	if err != nil {
 		return err
 	}
-	var result stageResult
-	for _, id := range slices.Backward(users) { // The last ones are refreshed last, so most calls end early.
-		if id.Key() > r.Through {
-			continue
-		}
-		progress, err := s.catchUp(ctx, r, id)
-		if err != nil || progress.State == refresh.ProgressPending {
-			return err
-		}
-		result.add(id, progress)
+
+	reached := slices.DeleteFunc(users, func(id core.ID) bool { return id.Key() > r.Through })
+	result, err := known.sumUp(reached, progressBy(ctx, r, s.Resources.Revert))
+	if err != nil {
+		return err
 	}
-	r.State, r.Updated, r.Skipped = arm.RolloutUndone, 0, 0
-	r.Failures = result.failures[:min(len(result.failures), maxStageSize)]
+	if !endUndo(r.Rollout, result) {
+		return nil
+	}
 	return s.Registrations.SaveRollout(ctx, r)
+}
+
+// endUndo records the result of an undo, and reports whether that has ended.
+func endUndo(r *registration.Rollout, result stageResult) (ended bool) {
+	if result.pending {
+		return false
+	}
+
+	r.State = arm.RolloutUndone
+	r.Updated, r.Skipped = 0, 0
+	if len(result.failures) > 0 {
+		r.State, r.Failures = arm.RolloutUndoFailed, result.failures[:min(len(result.failures), maxStageSize)]
+	}
+	return true
 }

@@ -401,7 +401,7 @@ func (c Registrations) visitUsers(ctx context.Context, recipeSet core.ID, ref ar
 	return nil
 }
 
-// environmentsOf returns the environments that get a recipe from a pack, because they neither register it nor hold another version.
+// environmentsOf returns the environments that get a recipe from a pack.
 func (c Registrations) environmentsOf(ctx context.Context, pack core.ID, ref arm.RecipeRef) (environments []core.ID, err error) {
 	dependents, err := c.provider.Store.Dependents(ctx, store.DependentsQuery{Of: pack})
 	if err != nil {
@@ -412,14 +412,23 @@ func (c Registrations) environmentsOf(ctx context.Context, pack core.ID, ref arm
 			continue
 		}
 		environment, _, err := c.provider.Store.Get(ctx, id)
-		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		if core.IsCode(err, core.CodeNotFound) {
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
-		if _, missing := c.storedRegistration(environment, ref); err == nil && missing != nil && !recipe.HoldsPack(environment, pack) {
+		if c.takesFromPack(environment, pack, ref) {
 			environments = append(environments, id)
 		}
 	}
 	return environments, nil
+}
+
+// takesFromPack reports whether an environment that lists a pack neither registers the recipe itself nor holds another version of the pack.
+func (c Registrations) takesFromPack(environment core.Resource, pack core.ID, ref arm.RecipeRef) bool {
+	_, missing := c.storedRegistration(environment, ref)
+	return missing != nil && !recipe.HoldsPack(environment, pack)
 }
 
 // UsesRecipe reports whether r is provisioned by the recipe of its type that has the given name.

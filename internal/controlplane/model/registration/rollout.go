@@ -59,14 +59,11 @@ func (r *Rollout) secretName() string { return resource.RolloutSecret + r.Resour
 func (c Registrations) OpenFor(id core.ID) func(context.Context, core.Resource) (core.Resource, error) {
 	return func(ctx context.Context, recipeSet core.Resource) (core.Resource, error) {
 		recipeSet, err := c.provider.WithOpenParameters(ctx, recipeSet)
-		if err != nil || len(recipeSet.Secrets) == 0 {
+		if err != nil {
 			return recipeSet, err
 		}
-		rollouts, err := RolloutsOf(recipeSet)
+		rollouts, err := c.reaching(recipeSet, id)
 		for _, r := range rollouts {
-			if !r.Applies() || id.Key() > r.Through || !strings.EqualFold(r.ResourceType, id.Type()) || c.superseded(recipeSet, r) {
-				continue
-			}
 			proposal, err := c.openProposal(recipeSet, r)
 			if err != nil {
 				return recipeSet, err
@@ -77,6 +74,57 @@ func (c Registrations) OpenFor(id core.ID) func(context.Context, core.Resource) 
 		}
 		return recipeSet, err
 	}
+}
+
+// reaching returns the rollouts of a recipe set that apply to a resource, if it uses their recipe.
+func (c Registrations) reaching(recipeSet core.Resource, id core.ID) ([]*Rollout, error) {
+	if len(recipeSet.Secrets) == 0 { // An unfinished rollout has its change there.
+		return nil, nil
+	}
+	rollouts, err := RolloutsOf(recipeSet)
+	return slices.DeleteFunc(rollouts, func(r *Rollout) bool {
+		return !r.Applies() || id.Key() > r.Through || !strings.EqualFold(r.ResourceType, id.Type()) || c.superseded(recipeSet, r)
+	}), err
+}
+
+// RolloutFor returns the unfinished rollout in a recipe set that has changed the recipe of a resource, or nil.
+func (c Registrations) RolloutFor(recipeSet, r core.Resource) *Rollout {
+	rollouts, _ := c.reaching(recipeSet, r.ID) // A run reports a status that cannot be read.
+	for _, rollout := range rollouts {
+		if c.UsesRecipe(r, rollout.Name) {
+			return rollout
+		}
+	}
+	return nil
+}
+
+// FindRollout is [Registrations.RolloutFor] for the recipe set from which a resource gets its recipe.
+func (c Registrations) FindRollout(ctx context.Context, r core.Resource) (*arm.RolloutRef, error) {
+	if r.Environment.IsZero() {
+		return nil, nil
+	}
+	environment, _, err := c.provider.Store.Get(ctx, r.Environment)
+	if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		return nil, err
+	}
+	if rollout := c.RolloutFor(environment, r); rollout != nil {
+		return &arm.RolloutRef{RecipeRef: rollout.RecipeRef, RecipeSet: environment.ID.String()}, nil
+	}
+
+	edges, _ := c.provider.Outline(environment)
+	for _, e := range edges {
+		if !recipe.IsPack(e.To.Type()) {
+			continue
+		}
+		pack, _, err := c.provider.Store.Get(ctx, e.To)
+		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+			return nil, err
+		}
+		if rollout := c.RolloutFor(pack, r); rollout != nil && c.takesFromPack(environment, pack.ID, rollout.RecipeRef) {
+			return &arm.RolloutRef{RecipeRef: rollout.RecipeRef, RecipeSet: pack.ID.String()}, nil
+		}
+	}
+	return nil, nil
 }
 
 // superseded reports whether the template that a rollout replaces is no longer registered.

@@ -119,7 +119,7 @@ func (s API) start(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 func (s API) deliver(w http.ResponseWriter, r *armhttp.Request) error {
-	step, steps := r.Query("step"), []string{arm.RotationPrepare, arm.RotationApply, arm.RotationFinish, arm.RotationUndo}
+	step, steps := r.Query("step"), refresh.RotationSteps
 	if step != "" && !slices.Contains(steps, step) {
 		return core.Errorf(core.CodeBadRequest, "invalid step %.80q: must be one of %s", step, strings.Join(steps, ", ")).WithTarget("step")
 	}

@@ -213,6 +213,7 @@ func (c *Controller) runRecipe(
 	if err != nil {
 		return fail(recipe.Result{}, err)
 	}
+	c.noteRollout(job, &req)
 	var applied baseline.Collector
 	req.Record, req.Preserve, req.Retention, req.Applied = inventory.Record, stale.preserves, stale.Reason, applied.Add
 	result, err := runWithDeadline(ctx, c.provider.RecipeDeadline, core.CodeRecipeDeployment,

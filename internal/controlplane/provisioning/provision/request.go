@@ -3,6 +3,7 @@ package provision
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
@@ -68,6 +69,17 @@ func (c *Controller) BaseRequest(
 		req.Data.Defer, err = c.Deferrer(ctx, job)
 	}
 	return req, err
+}
+
+// noteRollout makes a request tell its job when it reads a recipe that an unfinished rollout has changed.
+func (c *Controller) noteRollout(job *worker.Job, req *recipe.Request) {
+	open, note := req.OpenParameters, sync.OnceFunc(job.UseRollout)
+	req.OpenParameters = func(ctx context.Context, recipeSet core.Resource) (core.Resource, error) {
+		if registration.New(c.provider).RolloutFor(recipeSet, job.Resource) != nil {
+			note()
+		}
+		return open(ctx, recipeSet)
+	}
 }
 
 // addParents adds the environment with its rule for data, and the application, to a request.

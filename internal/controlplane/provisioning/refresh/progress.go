@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
@@ -25,6 +26,8 @@ type Progress struct {
 	Unapproved bool
 	// Running means that the resource is pending until its operation ends.
 	Running bool
+	// Recheck means that the progress can change without a change of the resource, as when its operation begins to wait for readiness.
+	Recheck bool
 }
 
 // ProgressState is the state of a [Progress].
@@ -45,14 +48,31 @@ const (
 // resource's progress.
 func (s *Service) CatchUp(ctx context.Context, id core.ID, recipeName string) (Progress, error) {
 	ctx, _ = redact.With(ctx)
-	progress := Progress{State: ProgressSkipped}
 	stored, live, err := s.provider.Store.Get(ctx, id)
-	if live != nil {
-		progress = Progress{State: ProgressPending, Running: true}
-		s.supersedeOutdated(ctx, stored, *live)
-	} else if err == nil && stored.Tags[radapp.TagRetained] == "" && registration.New(s.provider).UsesRecipe(stored, recipeName) {
-		progress, err = s.catchUpIdle(ctx, stored)
+	switch {
+	case err != nil:
+		return progressAfter(ctx, Progress{}, err)
+	case live != nil:
+		outdated := s.hasOutdatedSettings(ctx, stored, *live)
+		if outdated {
+			s.supersede(ctx, *live)
+		}
+		return Progress{State: ProgressPending, Running: true, Recheck: outdated}, nil
+	case !s.isRefreshable(stored, recipeName):
+		return Progress{State: ProgressSkipped}, nil
 	}
+
+	progress, err := s.catchUpIdle(ctx, stored, false)
+	return progressAfter(ctx, progress, err)
+}
+
+// isRefreshable reports whether a resource follows the changes of the named recipe.
+func (s *Service) isRefreshable(stored core.Resource, recipeName string) bool {
+	return stored.Tags[radapp.TagRetained] == "" && registration.New(s.provider).UsesRecipe(stored, recipeName)
+}
+
+// progressAfter converts the error of a refresh to progress. It returns only those errors after which the caller must try again.
+func progressAfter(ctx context.Context, progress Progress, err error) (Progress, error) {
 	switch {
 	case ctx.Err() != nil, core.IsCode(err, core.CodeUnavailable), core.IsCode(err, store.CodeChanged):
 		return Progress{}, cmp.Or(err, ctx.Err())
@@ -67,31 +87,45 @@ func (s *Service) CatchUp(ctx context.Context, id core.ID, recipeName string) (P
 	return progress, nil
 }
 
-// supersedeOutdated cancels a refresh that only waits for the readiness of objects with settings that no longer apply. The undo of a
-// change whose pods cannot start would otherwise leave them down until that wait has timed out.
-func (s *Service) supersedeOutdated(ctx context.Context, stored core.Resource, op core.Operation) {
+// hasOutdatedSettings reports whether a live refresh was started for settings that no longer apply. A write records its settings only
+// when it ends.
+func (s *Service) hasOutdatedSettings(ctx context.Context, stored core.Resource, op core.Operation) bool {
 	if op.Kind != core.KindRefresh && op.Kind != core.KindRetry {
-		return
+		return false
 	}
-	if waits, _ := worker.OnlyWaits(ctx, s.history, op); !waits { // After any error here, the operation ends by itself.
-		return
-	}
-	r, _ := s.provider.Open(ctx, stored)
+	r, _ := s.provider.Open(ctx, stored) // After any error here, the operation ends by itself.
 	if r == nil || r.Decoded.Inputs == nil {
-		return
+		return false
 	}
 
 	inputs, _, err := s.currentInputs(ctx, r)
 	if err != nil {
+		return false
+	}
+	return inputs.Hashes[provision.InputSettings] != r.Decoded.Inputs.Hashes[provision.InputSettings]
+}
+
+// supersede cancels an operation with outdated settings if it only waits for the readiness of objects. Pods that cannot start with those
+// settings would otherwise stay down until that wait has timed out.
+func (s *Service) supersede(ctx context.Context, op core.Operation) {
+	if !maySupersede(op) {
 		return
 	}
-	if inputs.Hashes[provision.InputSettings] != r.Decoded.Inputs.Hashes[provision.InputSettings] {
+	if waits, _ := worker.OnlyWaits(ctx, s.history, op); waits { // After an error, the caller checks again.
 		reason := core.Errorf(core.CodeCanceled, "the operation only waited for readiness, and its recipe has changed again")
 		s.provider.Admitter.Cancel(ctx, op.ID, reason)
 	}
 }
 
-func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progress, error) {
+// maySupersede reports whether a refresh can finish the work of an operation. It cannot finish a deletion, an undeletion or a revocation,
+// and the command that rotates a password takes a canceled step for a failure.
+func maySupersede(op core.Operation) bool {
+	runsRecipe := op.Kind == core.KindWrite || op.Kind == core.KindRefresh || op.Kind == core.KindRetry
+	return runsRecipe && !slices.Contains(RotationSteps, string(op.Request.ChangeType))
+}
+
+// catchUpIdle is [Service.CatchUp] for an idle resource that uses the recipe. With repeat, the result of its last run does not count.
+func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource, repeat bool) (Progress, error) {
 	skipped, pending := Progress{State: ProgressSkipped}, Progress{State: ProgressPending}
 	r, err := s.provider.Open(ctx, stored)
 	if r == nil || err != nil {
@@ -101,7 +135,8 @@ func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progre
 	if err != nil {
 		return skipped, s.BlameChange(ctx, r, err)
 	}
-	ran := r.Decoded.Inputs != nil && r.Decoded.Inputs.Hashes[provision.InputSettings] == inputs.Hashes[provision.InputSettings]
+	ran := !repeat && r.Decoded.Inputs != nil &&
+		r.Decoded.Inputs.Hashes[provision.InputSettings] == inputs.Hashes[provision.InputSettings]
 	switch {
 	case ran && r.Decoded.Refused != "":
 		return Progress{State: ProgressFailed, Message: r.Decoded.Refused}, nil
@@ -109,7 +144,7 @@ func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progre
 		return Progress{State: ProgressUpdated}, nil
 	case ran:
 		return Progress{State: ProgressFailed, Message: s.lastFailure(ctx, stored)}, nil
-	case AwaitsWrite(stored): // Only its next write runs the recipe.
+	case !repeat && AwaitsWrite(stored): // Only its next write runs the recipe.
 		return skipped, nil
 	case !s.Settled(dependencies):
 		for _, dependency := range dependencies {
@@ -119,7 +154,8 @@ func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progre
 		}
 		return skipped, nil
 	}
-	_, err = s.refreshWith(ctx, r, inputs, dependencies, false)
+	pending.Recheck = r.Decoded.Inputs == nil // The first call only records them.
+	_, err = s.refreshWith(ctx, r, inputs, dependencies, repeat)
 	return pending, err
 }
 
@@ -138,11 +174,20 @@ func (s *Service) BlameChange(ctx context.Context, r *resource.Opened, err error
 
 // lastFailure returns the start of the error of a resource's newest operation.
 func (s *Service) lastFailure(ctx context.Context, r core.Resource) string {
-	page, err := s.provider.Store.Operations(ctx, store.OperationQuery{Resource: r.ID, Limit: 1})
-	if err != nil || len(page.Operations) == 0 || page.Operations[0].Error == nil {
-		return "its operation ended in the state " + string(r.State)
+	page, _ := s.provider.Store.Operations(ctx, store.OperationQuery{Resource: r.ID, Limit: 1}) // The state is enough after an error.
+	var last core.Operation
+	if len(page.Operations) > 0 {
+		last = page.Operations[0]
 	}
-	return fmt.Sprintf("%.600s", page.Operations[0].Error.Message)
+	return failureOf(last, r.State)
+}
+
+// failureOf returns the start of the error of an operation that has left its resource in a state.
+func failureOf(op core.Operation, state core.State) string {
+	if op.Error == nil {
+		return "its operation ended in the state " + string(state)
+	}
+	return fmt.Sprintf("%.600s", op.Error.Message)
 }
 
 // RetryFailed refreshes a resource whose last operation did not succeed.
@@ -155,8 +200,11 @@ func (s *Service) RetryFailed(ctx context.Context, id core.ID) error {
 		return err
 	}
 	page, err := s.provider.Store.Operations(ctx, store.OperationQuery{Resource: id, Limit: 1})
-	if err != nil || len(page.Operations) > 0 && page.Operations[0].Verb == core.VerbDelete { // A run would undo the deletion.
+	if err != nil {
 		return err
+	}
+	if len(page.Operations) > 0 && page.Operations[0].Verb == core.VerbDelete { // A run would undo the deletion.
+		return nil
 	}
 	r, err := s.provider.Open(ctx, stored)
 	if r == nil || err != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/model/baseline"
 	"github.com/radial-project/radial/internal/controlplane/model/grant"
@@ -38,10 +39,13 @@ type Service struct {
 // New returns the service for the resources of a controller.
 func New(c *provision.Controller) *Service { return &Service{provider: c.Provider(), controller: c} }
 
-// ForRollouts returns a service that can serve [Service.CatchUp], which reads the logs of operations.
+// ForRollouts returns a service that can serve [Service.CatchUp] and [Service.Revert], which read the logs of operations.
 func (s *Service) ForRollouts(history store.History) *Service {
 	return &Service{provider: s.provider, controller: s.controller, history: history}
 }
+
+// RotationSteps are the steps that [Service.ForRotation] takes.
+var RotationSteps = []string{arm.RotationPrepare, arm.RotationApply, arm.RotationFinish, arm.RotationUndo}
 
 // ForRotation returns a service whose refreshes appear in the history as a step of somebody's rotation, unless step is empty.
 func (s *Service) ForRotation(step, author string) *Service {

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -37,6 +38,19 @@ func (j *Job) logReadiness() {
 	}
 }
 
+// UseRollout records that the job runs with the change of an unfinished rollout, whose undo may supersede it whoever has started it.
+func (j *Job) UseRollout() {
+	j.Log(step.UsesRollout)
+	r := &j.activity.readiness
+	r.change(func() { r.log = j.Log })
+}
+
+// UsedRollout reports whether the job of an operation has called [Job.UseRollout].
+func UsedRollout(ctx context.Context, s store.History, operation string) (bool, error) {
+	messages, err := s.Messages(ctx, operation, 0, 0)
+	return slices.ContainsFunc(messages, func(m store.Message) bool { return m.Text == step.UsesRollout }), err
+}
+
 func (r *readiness) count(delta int) { r.change(func() { r.waits += delta }) }
 
 func (r *readiness) setIdle(idle bool) { r.change(func() { r.idle = idle }) }
@@ -70,7 +84,7 @@ func (r *readiness) announce() {
 }
 
 // OnlyWaits reports whether a live operation and all its descendants have nothing to do but to wait for readiness. It is false for an
-// operation that neither a controller nor a change of its inputs has started, unless that is parked.
+// operation that neither a controller nor a change of its inputs has started, unless that is parked or uses a rollout.
 func OnlyWaits(ctx context.Context, s store.History, op core.Operation) (bool, error) {
 	children, err := s.Operations(ctx, store.OperationQuery{Parent: op.ID, Live: true})
 	if err != nil {

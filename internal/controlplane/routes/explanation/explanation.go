@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
 	"github.com/radial-project/radial/internal/controlplane/change/plan"
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/registration"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/request/quota"
@@ -71,6 +72,7 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 		return s.Topology.WorstMember(ctx, s.Types.CanonicalID(id))
 	}
 	sources.PossibleCauses = s.Topology.PossibleCauses
+	sources.Rollout = plane.rollout
 	sources.ServiceCluster = s.ServiceCluster
 	explanation, err := diagnose.Explain(ctx, sources, id)
 	if err == nil {
@@ -155,6 +157,15 @@ func (p explainedPlane) health(ctx context.Context, id core.ID) (health, reason 
 		return "", "", err
 	}
 	return all[0].Value, strings.TrimSuffix(all[0].Reason, "."), nil
+}
+
+// rollout implements [diagnose.Sources].Rollout.
+func (p explainedPlane) rollout(ctx context.Context, id core.ID) (*wire.RolloutRef, error) {
+	stored, _, err := p.Store.Get(ctx, p.Types.CanonicalID(id))
+	if err != nil {
+		return nil, err
+	}
+	return registration.New(p.Provider).FindRollout(ctx, stored)
 }
 
 // Resource implements [diagnose.Plane].
