@@ -152,6 +152,8 @@ type Rollout struct {
 	Skipped  int              `json:"skipped"`
 	Total    int              `json:"total"`
 	Failures []RolloutFailure `json:"failures,omitempty"`
+	// Skips has those of the skipped resources for which somebody must act, as for a database whose PVC has been deleted.
+	Skips []RolloutFailure `json:"skips,omitempty"`
 	// RequestID is that of the [Receipt] of the last request with a key that started, paused, resumed or undid the rollout.
 	RequestID string `json:"requestId,omitempty"`
 }

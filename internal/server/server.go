@@ -314,7 +314,7 @@ func (s *Server) createServices() (err error) {
 		Resources: s.resources, NoteRunning: s.pause.NoteRunningEntries,
 	})
 	s.resources.Deferrer, s.resources.RecordedSets = s.recovery.Outside.Deferrer, s.recovery.Protection.RecordedSets
-	s.resources.Returning = s.recovery.Runs.Returning
+	s.resources.Returning, s.resources.KeptVolume = s.recovery.Runs.Returning, s.recovery.Missing.KeptVolume
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
 		Log: o.Log, Stopping: s.stopping, Memory: s.memory, Teams: s.newTeams(),

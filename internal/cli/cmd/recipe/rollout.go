@@ -113,6 +113,9 @@ func runRolloutAction(
 	for _, failure := range r.Failures {
 		text += fmt.Sprintf("\n%s failed: %s", groupAndName(failure.ID), ui.OneLine(failure.Message))
 	}
+	for _, skip := range r.Skips {
+		text += fmt.Sprintf("\n%s was skipped: %s", groupAndName(skip.ID), ui.OneLine(skip.Message))
+	}
 	if err := term.Show(ui.View{Data: r, Text: text}); err != nil {
 		return err
 	}

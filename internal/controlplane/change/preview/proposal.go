@@ -189,6 +189,9 @@ func (v *previewRun) loadRefresh(ctx context.Context, id core.ID) (r *resource.O
 			return nil, req, false, fmt.Errorf("it connects to %s, which is %s", dependency.ID, dependency.State)
 		}
 	}
+	if err := refreshes.CheckVolume(ctx, r.Resource); err != nil {
+		return nil, req, false, err
+	}
 	err = p.CheckPlace(ctx, r.Resource, r.Type, r.Plaintext)
 	if recorded := r.Decoded.Inputs; recorded != nil && err == nil {
 		err = cmp.Or(provision.CheckLocation(recorded, inputs), v.CheckAzureScope(ctx, r.ID, r.Decoded, inputs))

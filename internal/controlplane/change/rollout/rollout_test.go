@@ -131,7 +131,8 @@ func TestStageEndsWhenAllResourcesAreDoneOrOneFails(t *testing.T) {
 			r := &registration.Rollout{Rollout: arm.Rollout{State: arm.RolloutRunning, Updated: 1, Skipped: 1}, Current: caches("ab")}
 			var stage stageResult
 			for i, state := range c.progress {
-				stage.add(r.Current[i], refresh.Progress{State: state, Message: "broken"})
+				messages := map[refresh.ProgressState]string{failed: "broken"}
+				stage.add(r.Current[i], refresh.Progress{State: state, Message: messages[state]})
 			}
 			if ended := endStage(r, stage); ended != c.ended {
 				t.Errorf("endStage = %t, want %t", ended, c.ended)
@@ -197,5 +198,20 @@ func TestStagesReachEveryUserOnceAndInOrder(t *testing.T) {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestAStageNamesOnlyTheSkippedResourcesThatNeedAPerson(t *testing.T) {
+	r := &registration.Rollout{Current: caches("abc")}
+	var stage stageResult
+	stage.add(cache("a"), refresh.Progress{State: refresh.ProgressUpdated})
+	stage.add(cache("b"), refresh.Progress{State: refresh.ProgressSkipped})
+	stage.add(cache("c"), refresh.Progress{State: refresh.ProgressSkipped, Message: "undelete it"})
+
+	if !endStage(r, stage) || r.State == arm.RolloutStopped || r.Skipped != 2 {
+		t.Errorf("got %+v, want a finished stage with two skipped resources", r)
+	}
+	if want := []arm.RolloutFailure{{ID: cache("c").String(), Message: "undelete it"}}; !slices.Equal(r.Skips, want) {
+		t.Errorf("got the skips %v, want %v", r.Skips, want)
 	}
 }

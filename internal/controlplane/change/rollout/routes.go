@@ -250,10 +250,16 @@ func (s API) get(w http.ResponseWriter, r *armhttp.Request) error {
 
 func writeRollout(w http.ResponseWriter, r *armhttp.Request, rollout wire.Rollout) error {
 	visible := auth.Viewer(r.Context())
-	for i, f := range rollout.Failures {
-		if id, err := core.ParseID(f.ID); err != nil || !visible(id) {
-			rollout.Failures[i] = wire.RolloutFailure{Message: "you may not read this resource: ask a Reader of the installation for its error"}
+	hideResources(rollout.Failures, visible)
+	hideResources(rollout.Skips, visible)
+	return armhttp.WriteJSON(w, http.StatusOK, rollout)
+}
+
+func hideResources(list []wire.RolloutFailure, visible func(core.ID) bool) {
+	for i, f := range list {
+		id, _ := core.ParseID(f.ID) // It is zero if it is invalid.
+		if id.IsZero() || !visible(id) {
+			list[i] = wire.RolloutFailure{Message: "you may not read this resource: ask a Reader of the installation for its error"}
 		}
 	}
-	return armhttp.WriteJSON(w, http.StatusOK, rollout)
 }

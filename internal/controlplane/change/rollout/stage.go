@@ -86,6 +86,7 @@ type stageResult struct {
 	updated  int
 	pending  bool
 	failures []arm.RolloutFailure
+	skips    []arm.RolloutFailure
 }
 
 func (s *stageResult) add(id core.ID, progress refresh.Progress) {
@@ -96,6 +97,10 @@ func (s *stageResult) add(id core.ID, progress refresh.Progress) {
 		s.updated++
 	case refresh.ProgressFailed:
 		s.failures = append(s.failures, arm.RolloutFailure{ID: id.String(), Message: progress.Message})
+	case refresh.ProgressSkipped:
+		if progress.Message != "" {
+			s.skips = append(s.skips, arm.RolloutFailure{ID: id.String(), Message: progress.Message})
+		}
 	}
 }
 
@@ -109,6 +114,7 @@ func endStage(r *registration.Rollout, stage stageResult) (ended bool) {
 		return false
 	default:
 		r.Updated, r.Skipped = r.Updated+stage.updated, r.Skipped+len(r.Current)-stage.updated
+		r.Skips = append(r.Skips, stage.skips[:min(len(stage.skips), maxStageSize-len(r.Skips))]...)
 	}
 	return true
 }
@@ -168,6 +174,7 @@ func endUndo(r *registration.Rollout, result stageResult) (ended bool) {
 
 	r.State = arm.RolloutUndone
 	r.Updated, r.Skipped = 0, 0
+	r.Skips = result.skips[:min(len(result.skips), maxStageSize)]
 	if len(result.failures) > 0 {
 		r.State, r.Failures = arm.RolloutUndoFailed, result.failures[:min(len(result.failures), maxStageSize)]
 	}

@@ -22,6 +22,7 @@
 //	window      the expiry and the purge of volumes
 //	undelete    bringing volumes back
 //	terminating the reports of deleted PVCs on which pods still run
+//	missing     the servers and PVCs that others have deleted
 //	undo        whether a deletion could be undone
 //	run         the steps before and after a run
 //
@@ -57,6 +58,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/loop"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/missing"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/outside"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/permission"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/protect"
@@ -122,6 +124,7 @@ type Service struct {
 	Window      *window.Service
 	Undeletions *undelete.Service
 	Terminating *terminating.Service
+	Missing     *missing.Service
 	Undo        *undo.Service
 	Runs        *run.Service
 
@@ -161,6 +164,9 @@ func New(drivers recipe.Recoverer, o Options) *Service {
 	s.Terminating = &terminating.Service{
 		Records: s.Records, Permissions: s.Permissions, Protection: s.Protection, Reports: s.Reports,
 		Store: o.Store, Feed: o.Feed, Provider: o.Provider, Resolver: o.Resolver, Log: o.Log,
+	}
+	s.Missing = &missing.Service{
+		Records: s.Records, Permissions: s.Permissions, Protection: s.Protection, Store: o.Store, Resolver: o.Resolver,
 	}
 	s.Undo = &undo.Service{Records: s.Records, Protection: s.Protection, Store: o.Store, Resources: o.Resources, Resolver: o.Resolver}
 	s.Runs = &run.Service{

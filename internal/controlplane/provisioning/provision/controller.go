@@ -44,6 +44,9 @@ type Controller struct {
 	RecordedSets func(context.Context, core.ID) ([]recipe.RecordedSet, error)
 	// Returning returns those changes of a previewed run whose objects would get their earlier data back. It may be nil.
 	Returning func(context.Context, core.Resource, []change.Change) ([]change.Change, error)
+	// KeptVolume says how to get the data of a resource back whose first PVC has gone while its volume is kept. It returns "" for any
+	// other resource, and may be nil.
+	KeptVolume func(context.Context, core.Resource) string
 
 	provider *resource.Provider
 	recipes  Recipes

@@ -20,7 +20,7 @@ import (
 // Progress says whether a resource has run the recipe that now applies to it.
 type Progress struct {
 	State ProgressState
-	// Message describes the failure of a resource in the state [ProgressFailed].
+	// Message describes the failure of a resource in the state [ProgressFailed]. In [ProgressSkipped], it says what a person must do.
 	Message string
 	// Unapproved means that the refresh waits for an approval in the resource's environment, or was rejected there.
 	Unapproved bool
@@ -81,6 +81,8 @@ func progressAfter(ctx context.Context, progress Progress, err error) (Progress,
 	case errors.Is(err, ErrBrokenByChange), core.IsCode(err, core.CodePlanStale), core.IsCode(err, core.CodePlanRejected):
 		rejected := core.IsCode(err, core.CodePlanRejected)
 		return Progress{State: ProgressFailed, Message: redact.Text(ctx, err.Error()), Unapproved: rejected}, nil
+	case core.IsCode(err, core.CodeUndeletionRefused):
+		return Progress{State: ProgressSkipped, Message: err.Error()}, nil
 	case err != nil: // Any other error means that the resource cannot be refreshed.
 		return Progress{State: ProgressSkipped}, nil
 	}

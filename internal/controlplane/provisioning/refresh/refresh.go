@@ -303,6 +303,9 @@ func (s *Service) startRefresh(ctx context.Context, r *resource.Opened, kind cor
 	if err := s.provider.CheckPlace(ctx, r.Resource, r.Type, r.Plaintext); err != nil {
 		return err
 	}
+	if err := s.CheckVolume(ctx, r.Resource); err != nil {
+		return err
+	}
 	return s.queueRefresh(ctx, r, kind, refresh, causes)
 }
 

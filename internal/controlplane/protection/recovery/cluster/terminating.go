@@ -47,6 +47,12 @@ func (v *Survey) Terminating(ctx context.Context, outputs []core.Output) (all []
 	return all, nil
 }
 
+// TerminatingIn returns the deleted claims of a namespace on which pods still run, whoever owns them.
+func (v *Survey) TerminatingIn(ctx context.Context, at record.NamespaceID) ([]deletedclaim.Claim, error) {
+	objects, err := v.objectsIn(ctx, at)
+	return deletedclaim.Find(objects), err
+}
+
 // claimNamespaces returns the namespaces in which an inventory may have claims.
 func claimNamespaces(outputs []core.Output) (all []record.NamespaceID) {
 	for _, o := range outputs {

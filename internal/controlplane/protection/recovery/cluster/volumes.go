@@ -105,12 +105,16 @@ func (cs *Connections) Survives(ctx context.Context, c record.Claim) (bool, erro
 	if u == nil || string(u.GetUID()) != c.UID {
 		return false, err
 	}
-	owners := u.GetOwnerReferences()
+	return in.hasLiveOwner(ctx, c.Ref, u)
+}
+
+// hasLiveOwner returns false if the only owner of a claim has gone, so that the garbage collector is about to delete the claim.
+func (c *Connection) hasLiveOwner(ctx context.Context, at record.Ref, claim *unstructured.Unstructured) (bool, error) {
+	owners := claim.GetOwnerReferences()
 	if len(owners) != 1 || owners[0].APIVersion == "v1" {
 		return true, nil
 	}
-	// Without it, the garbage collector is about to delete the claim.
-	return in.isAlive(ctx, record.CustomResourceNamed(c.NamespaceID, owners[0]))
+	return c.isAlive(ctx, record.CustomResourceNamed(at.NamespaceID, owners[0]))
 }
 
 // Needs reports whether a volume names a record, or a claim exists for which no newer record has the passwords.

@@ -23,6 +23,23 @@ func (r *Record) ExpectedClaims() (all []Ref) {
 	return all
 }
 
+// FirstClaims returns the claims in which one of [Record.Objects] looks for its data: those of a StatefulSet's first pod, all those of a
+// custom resource, or the claim itself.
+func (r *Record) FirstClaims(object core.ID) (all []Ref) {
+	for _, s := range r.Sets {
+		if SetID(s.Ref).Equal(object) {
+			return slices.DeleteFunc(r.ExpectedClaims(), func(at Ref) bool { return !s.Uses(at) || r.hasEarlierClaim(s, at) })
+		}
+	}
+	for _, c := range r.Claims {
+		o := r.CustomResourceWith(c.CustomResource)
+		if ClaimID(c.Ref).Equal(object) || (o != nil && o.ID().Equal(object)) {
+			all = append(all, c.Ref)
+		}
+	}
+	return all
+}
+
 // ClaimKind is the kind of a PVC.
 const ClaimKind = "PersistentVolumeClaim"
 

@@ -107,12 +107,15 @@ func Choose(volumes []Volume, operation string) (chosen []Volume) {
 
 // IsReplica reports whether a volume had a copy of another one: that of the primary, or of an earlier pod of its StatefulSet.
 func (r *Record) IsReplica(v Volume) bool {
-	s := r.SetOf(v.ClaimRef())
-	if s == nil {
-		return r.IsSpare(v)
+	if s := r.SetOf(v.ClaimRef()); s != nil {
+		return r.hasEarlierClaim(*s, v.ClaimRef())
 	}
+	return r.IsSpare(v)
+}
 
-	own, _ := s.Ordinal(v.ClaimRef())
+// hasEarlierClaim reports whether the record has a claim for an earlier pod of a StatefulSet than that of another claim.
+func (r *Record) hasEarlierClaim(s StatefulSet, at Ref) bool {
+	own, _ := s.Ordinal(at)
 	return slices.ContainsFunc(r.Claims, func(c Claim) bool {
 		other, uses := s.Ordinal(c.Ref)
 		return uses && other < own

@@ -1,0 +1,63 @@
+package missing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/permission"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/protect"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Service reports what the databases of stored resources lack.
+type Service struct {
+	Records     *record.Store
+	Permissions *permission.Checker
+	Protection  *protect.Service
+
+	Store    store.Store
+	Resolver extension.Resolver
+}
+
+// readTimeout limits the requests about one resource or one namespace.
+const readTimeout = cluster.RequestTimeout / 3
+
+// KeptVolume implements provision.Controller.KeptVolume. A cluster that does not answer has none, because the run reports that failure.
+func (s *Service) KeptVolume(ctx context.Context, r core.Resource) string {
+	_, objects, _ := s.findDatabases(ctx, r)
+	for _, o := range objects {
+		if len(o.Kept) > 0 {
+			return fmt.Sprintf("its PVC %s has been deleted, so it would start empty: bring its data back with `radial recovery undelete %s`",
+				o.Claim, o.From.Name)
+		}
+	}
+	return ""
+}
+
+// findDatabases returns the missing objects of a resource, without those that it no longer declares and the PVC of its backups.
+func (s *Service) findDatabases(ctx context.Context, r core.Resource) (*protect.Data, []Object, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	outputs, err := s.Store.Outputs(ctx, r.ID)
+	if s.Resolver == nil || !slices.ContainsFunc(outputs, cluster.HasVolumes) {
+		return nil, nil, record.IgnoreNotFound(err)
+	}
+	p := s.Protection.DataOf(r, outputs)
+	if p.Known, err = s.Records.Of(ctx, r.ID); err != nil {
+		return nil, nil, err
+	}
+
+	all, err := Find(ctx, p)
+	stale := record.StatusOf(r).Stale
+	return p, slices.DeleteFunc(all, func(o Object) bool {
+		holdsBackups := slices.ContainsFunc(o.From.Claims, func(c record.Claim) bool { return c.Ref == o.Claim && o.From.IsBackupClaim(c) })
+		return holdsBackups || abandoned.IsStale(stale, o.ID)
+	}), err
+}
+
