@@ -106,7 +106,7 @@ func (o *createOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 		if err != nil {
 			return err
 		}
-		all, texts = append(all, c), append(texts, o.text(c, describeKeepData(ctx, cp.API, c.Resource)))
+		all, texts = append(all, c), append(texts, o.text(c, describeNewKeepData(ctx, cp.API, c.Resource)))
 	}
 	v := ui.View{Data: all, Text: strings.Join(texts, "\n") + "\nNext: radial catalog -e " + all[0].Name}
 	if len(all) == 1 {
@@ -147,7 +147,7 @@ func (o *createOptions) createEmpty(ctx context.Context, cp *cmdutil.ControlPlan
 		"own, so its stacks can collide with those of other environments. With --bundled-recipes or --from ENVIRONMENT, "+
 		"a new environment gets both, and a namespace.", name))
 	return cp.Term.ShowResult(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %[1]s.%[3]s",
-		name, id.Group(), describeKeepData(ctx, cp.API, r))
+		name, id.Group(), describeNewKeepData(ctx, cp.API, r))
 }
 
 // notInNamespace matches the characters of a name in lower case that a namespace cannot have.

@@ -107,7 +107,7 @@ func describeKeepData(ctx context.Context, api *client.Client, env *arm.Resource
 		return ""
 	}
 	if !on {
-		return "\nKeep data: off. An edit can destroy data."
+		return adviseKeepData(env)
 	}
 
 	switch off, err := isWindowOff(ctx, api, env); {
@@ -117,6 +117,15 @@ func describeKeepData(ctx context.Context, api *client.Client, env *arm.Resource
 		return "\nKeep data: on, but deletions are final, because the recovery window is off."
 	}
 	return "\nKeep data: on. What you remove is kept for the recovery window, and returns when you undo the edit."
+}
+
+// describeNewKeepData is [describeKeepData] for a new environment, whose creator may never have heard of the switch.
+func describeNewKeepData(ctx context.Context, api *client.Client, env *arm.Resource) string {
+	return cmp.Or(describeKeepData(ctx, api, env), adviseKeepData(env))
+}
+
+func adviseKeepData(env *arm.Resource) string {
+	return "\nKeep data: off. An edit can destroy data. To prevent that, run radial env update " + env.Name + " --keep-data."
 }
 
 // isWindowOff reports whether the recovery window of an environment is off, which it may inherit from the installation.
