@@ -6,7 +6,7 @@ import "time"
 // parameter id limits it to a resource, a stack, a resource group or an environment.
 //
 // POST DeletedPath/NAME/undelete starts the operation that brings an entry back, and responds with 202 and its headers.
-// Its query parameter volume, which may be repeated, chooses among the volumes of an operator.
+// Its query parameter volume, which may be repeated, chooses among the volumes of an operator, or among several of one PVC.
 // POST DeletedPath/NAME/expunge deletes its data for good. It fails with PurgeInProgress while a cloud is still at work.
 // POST DeletedPath/NAME/forget gives up its data outside the cluster without destroying it.
 const DeletedPath = "/planes/radius/local/providers/System.Resources/deletedResources"
@@ -25,6 +25,8 @@ type DeletedList struct {
 	Bytes int64 `json:"bytes"`
 	// Unreachable names the clusters whose volumes could not be listed.
 	Unreachable []string `json:"unreachable,omitempty"`
+	// Restricted reports that the caller may not see every entry. It does not depend on whether there are others.
+	Restricted bool `json:"restricted,omitempty"`
 }
 
 // DeletedResource holds the data that a resource or a stack has lost together. It never contains a secret.
@@ -47,8 +49,10 @@ type DeletedResource struct {
 	Outside *OutsideData `json:"outside,omitempty"`
 	// KeptBecause says why the entry does not expire at present, if it otherwise would.
 	KeptBecause string `json:"keptBecause,omitempty"`
-	// Expiring announces that data which was in use is destroyed within a day, in an environment that keeps data.
-	Expiring bool `json:"expiring,omitempty"`
+	// ExpiresSoon announces that data which was in use is destroyed within a day. Expiring is set too if its environment keeps data,
+	// where that is a warning.
+	ExpiresSoon bool `json:"expiresSoon,omitempty"`
+	Expiring    bool `json:"expiring,omitempty"`
 	// Displaced reports that the data has made way for an undeletion.
 	Displaced bool `json:"displaced,omitempty"`
 	// Exists reports that a resource has the id now. Its volumes enter the recovery window if the entry's replace them.
@@ -101,6 +105,38 @@ type TerminatingData struct {
 	// Message names the PVCs, and says what to do.
 	Message string `json:"message"`
 }
+
+// MissingPath is the path of a [MissingList], as far as the caller may read its resources. The query parameter id limits it to a
+// resource, an application or an environment.
+const MissingPath = RecoveryPath + "/missing"
+
+// MissingList is the response of [MissingPath].
+type MissingList struct {
+	Value []MissingData `json:"value"`
+}
+
+// MissingData says that somebody has deleted the server of a database, or the PVC of one that does not run.
+type MissingData struct {
+	ResourceID  string `json:"resourceId"`
+	Application string `json:"application,omitempty"`
+	Environment string `json:"environment,omitempty"`
+	Owner       *Owner `json:"owner,omitempty"`
+	// Namespace is that of the owner, or else that of the server.
+	Namespace string `json:"namespace"`
+	// Retained reports that the owner no longer requests the resource.
+	Retained bool `json:"retained,omitempty"`
+	// Entry is the name with which an undeletion brings the data back, if its volume is kept and the caller may see that.
+	Entry    string `json:"entry,omitempty"`
+	Reason   string `json:"reason"`
+	Message  string `json:"message"`
+	NextStep string `json:"nextStep"`
+}
+
+// The values of [MissingData].Reason.
+const (
+	ReasonServerDeleted = "ServerDeleted"
+	ReasonPVCDeleted    = "PVCDeleted"
+)
 
 // Undo says whether the deletion of an object with data can be undone.
 type Undo struct {

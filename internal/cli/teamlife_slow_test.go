@@ -69,6 +69,8 @@ func TestTeamOperatesOnlyWhatIsItsOwn(t *testing.T) {
 	c.refuses(1, "team delete billing --yes --kubeconfig ann --context ann", "has no role")
 
 	entry := c.uninstall("money", "production-billing")
+	c.prints("recovery list --context bob", "only an Owner of the environment")
+	c.refuses(4, "recovery undelete nosuch --context bob", "only an Owner of the environment")
 	c.refuses(4, "recovery undelete "+entry+" --yes --context bob", entry)
 	c.run("recovery undelete " + entry + " --yes --context ann")
 	c.install("money")

@@ -31,8 +31,23 @@ func (c *Client) Terminating(ctx context.Context) ([]arm.TerminatingData, error)
 	return list.Value, err
 }
 
+// MissingData returns the databases that lack their server or their PVC. id is a resource, an application, an environment, or zero for
+// all. A server before 0.8.0 knows of none.
+func (c *Client) MissingData(ctx context.Context, id core.ID) ([]arm.MissingData, error) {
+	query := url.Values{}
+	if !id.IsZero() {
+		query.Set("id", id.String())
+	}
+	var list arm.MissingList
+	_, err := c.callJSON(ctx, http.MethodGet, arm.MissingPath, query, nil, nil, &list)
+	if IsUnknownRoute(err) || core.CodeOf(err).Status() == http.StatusForbidden { // Such a server denies the path to all but root.
+		return nil, nil
+	}
+	return list.Value, err
+}
+
 // Undelete starts the operation that brings an entry of [Client.Deleted] back, and returns its name. volumes chooses among
-// those of an operator.
+// those of an operator, or among several of one PVC.
 func (c *Client) Undelete(ctx context.Context, name string, volumes ...string) (operation string, _ error) {
 	query := versionQuery(apiVersionUCP)
 	query["volume"] = volumes

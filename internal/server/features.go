@@ -163,6 +163,7 @@ func (s *Server) explanationAPI(resources *resourceapi.API) explanation.API {
 		Store: s.o.Store, Types: s.o.Types, Provider: s.provider, Plans: s.plans, Topology: s.topology,
 		Connect: s.inspectCluster, AddDrift: s.driftAPI().Explain, ShowOperation: resources.ShowOperation, Pause: s.pause.Status,
 		Abandoned: s.recovery.Reports.List, Terminating: s.recovery.Terminating.Reported, Backups: s.backups.List,
+		MissingData: s.recovery.Missing.List,
 	}
 	if s.o.Installation != nil {
 		api.ServiceCluster = s.o.Installation.Cluster

@@ -92,6 +92,7 @@ type examination struct {
 	serverUsable, hasListedRecipes           bool
 	environments                             []arm.Resource
 	recipes                                  []*radapp.Recipe
+	missingData                              []arm.MissingData
 
 	checks   sync.WaitGroup
 	mu       sync.Mutex // guards the lists in report, literals, bypasses and adopted
@@ -141,6 +142,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.checkSources(ctx)
 		e.recordError("recovery window", e.checkRecovery(ctx))
 		e.recordError("pending deletions", e.checkPendingDeletions(ctx))
+		e.recordError("deleted servers and PVCs", e.checkMissingData(ctx))
 		e.recordError("expiring data", e.checkExpiring(ctx))
 		e.noteKeepData()
 	}

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 // checkRecovery warns of environments in which no deletion can be undone, unless their operator has chosen that, and of those
@@ -51,6 +53,39 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 	return err
 }
 
+// checkMissingData names the databases whose server or PVC has been deleted.
+func (e *examination) checkMissingData(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
+	defer cancel()
+	var err error
+	e.missingData, err = e.api.MissingData(ctx, core.ID{})
+
+	for _, d := range e.missingData {
+		if cmp.Or(e.Namespace, d.Namespace) == d.Namespace && e.coversEnvironment(d.Environment) {
+			e.add(missingDataFinding(d))
+		}
+	}
+	return err
+}
+
+// missingDataFinding is an error for a database that should run. One that is stopped or retained fails nothing yet.
+func missingDataFinding(d arm.MissingData) Finding {
+	id, _ := core.ParseID(d.ResourceID) // The server has written it.
+	f := Finding{Severity: Warning, Reason: d.Reason, Object: Object{Kind: id.Type(), Name: id.Name()}, Cause: d.Message, NextStep: d.NextStep}
+	if d.Owner != nil && !d.Retained {
+		f.Object = Object{Kind: d.Owner.Kind, Namespace: d.Owner.Namespace, Name: d.Owner.Name}
+	}
+	if d.Reason == arm.ReasonServerDeleted && !d.Retained {
+		f.Severity = Error
+	}
+	return f
+}
+
+// coversEnvironment reports whether the report is about the environment with an id.
+func (e *examination) coversEnvironment(id string) bool {
+	return e.Environment == nil || strings.EqualFold(ui.NameFromID(id), e.Environment.Name)
+}
+
 // checkExpiring announces the used data that is destroyed within a day. Radial cannot tell its deletion from a move that it has not
 // seen, such as one into another namespace.
 func (e *examination) checkExpiring(ctx context.Context) error {
@@ -62,15 +97,25 @@ func (e *examination) checkExpiring(ctx context.Context) error {
 	}
 
 	for _, entry := range deleted.Value {
-		elsewhere := e.Namespace != "" && entry.Owner != nil && entry.Owner.Namespace != e.Namespace
-		if entry.Expiring && !elsewhere {
-			e.add(expiryFinding(entry))
-		}
+		e.announceExpiry(entry)
 	}
 	return err
 }
 
-func expiryFinding(entry arm.DeletedResource) Finding {
+// announceExpiry warns of an entry on its last day. Without --keep-data that is a note, because scripts there delete data all the time.
+func (e *examination) announceExpiry(entry arm.DeletedResource) {
+	awaited := slices.ContainsFunc(e.missingData, func(d arm.MissingData) bool { return d.Entry == entry.Name })
+	switch f := expiryFinding(entry, awaited); {
+	case e.Namespace != "" && entry.Owner != nil && entry.Owner.Namespace != e.Namespace:
+	case entry.Expiring:
+		e.add(f)
+	case entry.ExpiresSoon && e.coversEnvironment(entry.Environment):
+		e.report.Notes = append(e.report.Notes, diagnose.Clean(fmt.Sprintf("%s: %s; %s", f.Object, f.Cause, f.NextStep)))
+	}
+}
+
+// expiryFinding describes an entry. awaited means that its database still exists, and has no other data.
+func expiryFinding(entry arm.DeletedResource, awaited bool) Finding {
 	whose := ui.Describe(entry.ResourceID, "")
 	if entry.Owner != nil {
 		whose = Object{Kind: entry.Owner.Kind, Namespace: entry.Owner.Namespace, Name: entry.Owner.Name}.String()
@@ -78,10 +123,14 @@ func expiryFinding(entry arm.DeletedResource) Finding {
 	if entry.Environment != "" {
 		whose += " in environment " + ui.NameFromID(entry.Environment)
 	}
+
+	step := "if an application has moved without this data, run radial recovery undelete " + entry.Name +
+		"; if nobody needs it, let it expire or run radial recovery purge " + entry.Name
+	if awaited {
+		step = "run radial recovery undelete " + entry.Name + ", because that database still exists and has no other data"
+	}
 	return Finding{Severity: Warning, Reason: "DataExpiring", Object: Object{Kind: "RecoveryEntry", Name: entry.Name},
-		Cause: "it has the deleted data of " + whose + ", which is destroyed permanently at " + ui.FormatTime(entry.PurgeTime),
-		NextStep: "if an application has moved without this data, run radial recovery undelete " + entry.Name +
-			"; if nobody needs it, let it expire or run radial recovery purge " + entry.Name}
+		Cause: "it has the deleted data of " + whose + ", which is destroyed permanently at " + ui.FormatTime(entry.PurgeTime), NextStep: step}
 }
 
 // noteKeepData names the switch for the environments without the rule that no edit destroys data.

@@ -19,3 +19,32 @@ func TestAnEnvironmentWithoutKeepDataGetsANoteAndIsNoProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiringDataIsAWarningOnlyWhereDataIsKept(t *testing.T) {
+	for name, c := range map[string]struct {
+		entry           arm.DeletedResource
+		warnings, notes int
+	}{
+		"with keepData":        {entry: arm.DeletedResource{ExpiresSoon: true, Expiring: true}, warnings: 1},
+		"without keepData":     {entry: arm.DeletedResource{ExpiresSoon: true}, notes: 1},
+		"on an earlier day":    {},
+		"of another namespace": {entry: arm.DeletedResource{ExpiresSoon: true, Owner: &arm.Owner{Namespace: "blog"}}},
+	} {
+		e := &examination{Options: Options{Namespace: "shop"}}
+		c.entry.Name = "0123"
+		e.announceExpiry(c.entry)
+
+		named := strings.Contains(e.report.Text(), "radial recovery undelete 0123")
+		if len(e.report.Findings) != c.warnings || len(e.report.Notes) != c.notes || named != (c.warnings+c.notes > 0) {
+			t.Errorf("%s: got %q, want %d warnings and %d notes", name, e.report.Text(), c.warnings, c.notes)
+		}
+	}
+}
+
+func TestNobodyIsToldToLetTheOnlyDataOfADatabaseExpire(t *testing.T) {
+	e := &examination{missingData: []arm.MissingData{{Entry: "0123"}}}
+	e.announceExpiry(arm.DeletedResource{Name: "0123", Expiring: true})
+	if text := e.report.Findings[0].NextStep; strings.Contains(text, "purge") || !strings.Contains(text, "radial recovery undelete 0123") {
+		t.Errorf("got %q, want only the undeletion", text)
+	}
+}

@@ -24,7 +24,7 @@ func whySources(f *cmdutil.Factory, k *cmdutil.KubernetesFlags) diagnose.Sources
 	} else {
 		p.api = cp.API
 	}
-	return diagnose.Sources{Plane: p, Delegate: p.explain, Kubeconfig: sync.OnceValues(func() (diagnose.Cluster, error) {
+	kubeconfig := sync.OnceValues(func() (diagnose.Cluster, error) {
 		clients, err := k.Clients("examine")
 		if err != nil {
 			return nil, err
@@ -38,7 +38,8 @@ func whySources(f *cmdutil.Factory, k *cmdutil.KubernetesFlags) diagnose.Sources
 			return nil, err
 		}
 		return cluster.Target(""), nil
-	})}
+	})
+	return diagnose.Sources{Plane: p, Delegate: p.explain, MissingData: p.missingData, Kubeconfig: kubeconfig}
 }
 
 // remotePlane implements [diagnose.Plane] with the API. If no control plane is selected, every method returns err.
@@ -98,4 +99,11 @@ func (p *remotePlane) explain(ctx context.Context, id core.ID) (e arm.Explanatio
 		return e, p.err
 	}
 	return p.api.Explain(ctx, id)
+}
+
+func (p *remotePlane) missingData(ctx context.Context, id core.ID) ([]arm.MissingData, error) {
+	if p.err != nil {
+		return nil, p.err
+	}
+	return p.api.MissingData(ctx, id)
 }

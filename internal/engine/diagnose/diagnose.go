@@ -78,6 +78,8 @@ type Sources struct {
 	PossibleCauses func(ctx context.Context, id core.ID) ([]arm.Cause, error)
 	// Rollout returns the unfinished rollout that has changed a resource, or nil. Without it, Delegate is asked.
 	Rollout func(ctx context.Context, id core.ID) (*arm.RolloutRef, error)
+	// MissingData, if set, returns what [arm.MissingPath] has for a resource.
+	MissingData func(ctx context.Context, id core.ID) ([]arm.MissingData, error)
 	// ServiceCluster is the name of the cluster that runs services. It defaults to [core.LocalCluster].
 	ServiceCluster string
 }

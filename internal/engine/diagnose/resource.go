@@ -79,8 +79,15 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 	}
 	all := q.examineParts(ctx, p, id, r)
 	all.outputs = q.withoutSideWork(r, all.outputs, state == core.StateSucceeded)
+	lost := q.findMissingData(ctx, id, all)
 	if state != core.StateSucceeded && state != "" {
+		if lost != nil {
+			q.noteWarnings([]arm.Cause{missingDataWarning(*lost)})
+		}
 		return q.explainState(ctx, l, r, operations, all)
+	}
+	if lost != nil {
+		return l.fails(lost.Reason, lost.Message, lost.NextStep)
 	}
 	return explainProvisioned(l, id, r, all)
 }
@@ -162,8 +169,7 @@ func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 		return l.because(reasonStateUnknown, "it was provisioned, but its objects cannot be examined", output.cause)
 	case output != nil && (dependency == nil || !symptoms[output.root().Reason]):
 		if output.Reason == ReasonNotFound {
-			output.nextStep = "restore it with radial drift repair " + id.Name() + " -g " + id.Group() +
-				", or by running the recipe again (docs/guides/drift.md)"
+			output.nextStep = restoreStep(id, all)
 		}
 		return l.because("OutputNotReady", "it is provisioned, but one of its objects is not ready", output)
 	case all.owner.failing() && r.Owner.Kind != "Recipe":

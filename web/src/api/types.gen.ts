@@ -189,6 +189,7 @@ export interface DeletedList {
   value: DeletedResource[];
   bytes: number;
   unreachable?: string[];
+  restricted?: boolean;
 }
 
 export interface DeletedResource {
@@ -204,6 +205,7 @@ export interface DeletedResource {
   volumes: DeletedVolume[];
   outside?: OutsideData;
   keptBecause?: string;
+  expiresSoon?: boolean;
   expiring?: boolean;
   displaced?: boolean;
   exists?: boolean;
@@ -708,6 +710,7 @@ export interface Rollout {
   skipped: number;
   total: number;
   failures?: RolloutFailure[];
+  skips?: RolloutFailure[];
   requestId?: string;
 }
 

@@ -36,6 +36,8 @@ and costs money, until its window ends.`,
 // filter has the flags that select entries. An entry does not record its application.
 type filter struct {
 	resolve.Filter
+	// verb is the name of the command.
+	verb string
 	// skipsSpares lets the name of a resource mean its other entry, if an earlier undeletion has left one with only replicas.
 	skipsSpares bool
 	// skipsDisplaced keeps it from meaning the data that has made way for an undeletion.
@@ -45,6 +47,7 @@ type filter struct {
 }
 
 func (s *filter) addFlags(f *cmdutil.Factory, c *cobra.Command) {
+	s.verb = c.Name()
 	f.GroupFlag(c, &s.Group, "resource group (default: all groups)")
 	f.NamespaceFlag(c, &s.Namespace, "namespace of the Recipe or of its volumes (default: all namespaces)")
 	f.EnvironmentFlag(c, &s.Environment, "environment (default: all for a list or an entry, and otherwise the current one)")
@@ -61,12 +64,13 @@ func locate(e arm.DeletedResource) resolve.Resource {
 }
 
 // entries returns the selected entries, the newest first. Their groups and environments may be gone.
-func (s filter) entries(ctx context.Context, cp *cmdutil.ControlPlane) ([]arm.DeletedResource, error) {
+func (s filter) entries(ctx context.Context, cp *cmdutil.ControlPlane) (arm.DeletedList, error) {
 	all, err := cp.API.Deleted(ctx, core.ID{})
 	for _, cluster := range all.Unreachable {
 		cp.Term.PrintLine(ui.Printable("Warning: the volumes in cluster " + cluster + " are left out, because it does not answer."))
 	}
-	return slices.DeleteFunc(all.Value, func(e arm.DeletedResource) bool { return !s.mayAllow(e) }), err
+	all.Value = slices.DeleteFunc(all.Value, func(e arm.DeletedResource) bool { return !s.mayAllow(e) })
+	return all, err
 }
 
 // mayAllow reports whether the flags select an entry. One without a record may be of any environment.
@@ -95,7 +99,7 @@ func (s filter) certainEntries(ctx context.Context, cp *cmdutil.ControlPlane) (c
 	}
 
 	all, err := s.entries(ctx, cp)
-	for _, e := range all {
+	for _, e := range all.Value {
 		if s.Allows(locate(e)) {
 			certain = append(certain, e)
 		} else {
@@ -117,7 +121,7 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	}
 	byName := map[string]arm.DeletedResource{}
 	var found []resolve.Resource
-	for _, e := range s.terminating.addTo(all) {
+	for _, e := range s.terminating.addTo(all.Value) {
 		byName[e.Name] = e
 		if ref.Matches(e.ResourceID) && s.Allows(locate(e)) && !s.terminating.outranks(e) {
 			found = append(found, locate(e))
@@ -146,16 +150,16 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 		return none, core.Errorf(core.CodeConflict, "%q has been undeleted already. To get the data that has made way for that, "+
 			"run `radial recovery undelete %s`", ref.Name, found[0].Name)
 	case len(found) == 0:
-		return none, s.notFound(ref)
+		return none, s.notFound(ref, all.Restricted)
 	case len(found) == 1:
 		return byName[found[0].Name], nil
 	}
 	var choices []string
 	for _, r := range found {
-		choices = append(choices, fmt.Sprintf("%s (group %s, created %s, deleted %s)",
+		choices = append(choices, fmt.Sprintf("`radial recovery "+s.verb+" %s` (group %s, created %s, deleted %s)",
 			r.Name, r.ParsedID.Group(), ui.FormatTime(byName[r.Name].CreateTime), ui.FormatTime(byName[r.Name].DeleteTime)))
 	}
-	return none, exit.Usagef("%q has several entries: name one of %s", ref.Name, strings.Join(choices, ", "))
+	return none, exit.Usagef("%q has several entries: name one of them with %s", ref.Name, strings.Join(choices, " or "))
 }
 
 // withoutSpares leaves out each entry that has only the volumes of replicas, if another may have the primary that they belonged to.
@@ -204,18 +208,26 @@ func resourceOf(e arm.DeletedResource) string {
 
 func environmentName(id string) string { return cmp.Or(ui.NameFromID(id), resolve.NoEnvironment) }
 
+// askAnOwner is for a user who may not see every entry. It must not depend on whether there is one, which may be another team's.
+const askAnOwner = "After a namespace, a team or a resource group was deleted, only an Owner of the environment sees its data: " +
+	"ask one to run `radial recovery list`"
+
 func list(f *cmdutil.Factory) *cobra.Command {
 	var in filter
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the data that can be brought back", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
-			all, err := in.entries(ctx, cp)
+			visible, err := in.entries(ctx, cp)
 			if err != nil {
 				return err
 			}
+			all := visible.Value
 			t := ui.NewTable("ENTRY", "RESOURCE", "ENVIRONMENT", "SIZE", "DELETED", "KEPT UNTIL", "CREATED").WithWide("GROUP", "CLAIMS", "RECIPE")
 			t.Empty = "Nothing can be recovered."
+			if visible.Restricted {
+				t.Empty = "You may see no data that can be recovered."
+			}
 			names := []string{}
 			for _, e := range all {
 				until := ui.FormatTime(e.PurgeTime)
@@ -246,6 +258,9 @@ func list(f *cmdutil.Factory) *cobra.Command {
 				for _, line := range summarize(all) {
 					f.Term.PrintLine(ui.Printable(line))
 				}
+			}
+			if visible.Restricted {
+				f.Term.PrintLine(askAnOwner + ".")
 			}
 			return in.warnOfTerminating(ctx, cp)
 		}),
@@ -284,7 +299,7 @@ func remarksOn(e arm.DeletedResource) (lines []string) {
 	if e.KeptBecause != "" {
 		lines = append(lines, fmt.Sprintf("Entry %s does not expire, because %s.", e.Name, e.KeptBecause))
 	}
-	if e.Expiring {
+	if e.Expiring || e.ExpiresSoon {
 		lines = append(lines, fmt.Sprintf("Entry %s has data that was in use, and is destroyed within a day.", e.Name))
 	}
 
@@ -314,8 +329,8 @@ in turn. A resource that a Recipe or a stack declares keeps its present properti
 A database that still runs on a deleted PVC has no entry yet: name its resource. Radial checks
 that all its volumes will be kept, stops it, and starts it on a new PVC for the same volume.
 
-Of a CloudNativePG cluster, only the primary's volumes return. If Radial cannot tell which
-volumes an operator needs, it lists them for you to choose with --volume.`,
+Of a CloudNativePG cluster, only the primary's volumes return. If a PVC has several kept volumes,
+or Radial cannot tell which an operator needs, it lists them for you to choose with --volume.`,
 		Example: "  radial recovery undelete db", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
@@ -351,7 +366,7 @@ volumes an operator needs, it lists them for you to choose with --volume.`,
 			return f.Term.ShowNamed(e.ResourceID, e, "Brought back %s.", describeReturned(e, volumes))
 		}),
 	}
-	c.Flags().StringSliceVar(&volumes, "volume", nil, "the `name` of an operator's volume to bring back; may be repeated")
+	c.Flags().StringSliceVar(&volumes, "volume", nil, "the `name` of a volume to bring back, if there is a choice; may be repeated")
 	in.addFlags(f, c)
 	cmdutil.ConfirmFlag(c, &yes)
 	return c

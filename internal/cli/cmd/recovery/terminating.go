@@ -43,11 +43,14 @@ func (all terminating) outranks(e arm.DeletedResource) bool {
 }
 
 // notFound returns the error for a name without an entry. It has the advice for a deleted PVC that no undeletion mends.
-func (s filter) notFound(ref resolve.Ref) error {
+func (s filter) notFound(ref resolve.Ref, restricted bool) error {
 	for _, t := range s.terminating {
 		if t.Entry == "" && ref.Matches(t.ResourceID) && s.Allows(locate(entryOf(t))) {
 			return core.Errorf(core.CodeNotFound, "%s has nothing to undelete, and was not restarted: %s", resourceOf(entryOf(t)), t.Message)
 		}
+	}
+	if restricted {
+		return core.Errorf(core.CodeNotFound, "nothing named %q can be recovered, or you may not see it. %s", ref.Name, askAnOwner)
 	}
 	return core.Errorf(core.CodeNotFound, "nothing named %q can be recovered, or you may not see it: see `radial recovery list`", ref.Name)
 }

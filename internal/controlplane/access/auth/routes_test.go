@@ -98,6 +98,7 @@ func routeCases(operation string) []routeCase {
 	add("POST", shopWriters, system+"/abandonedData/copied?id="+shop+extenders+"db")
 	add("GET", withAnyRole, system+"/recovery/placements")  // Its handler filters the resources.
 	add("GET", withAnyRole, system+"/recovery/terminating") // Its handler filters the resources.
+	add("GET", withAnyRole, system+"/recovery/missing")     // So does this one.
 	add("GET", shopReaders, system+"/recovery/outlook?id="+shop+extenders+"db")
 	add("PUT PATCH", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")

@@ -29,7 +29,8 @@ const (
 // obstacle says why a repair leaves an object alone, or returns "".
 func obstacle(f finding, recreate bool) string {
 	if f.Unrepairable == "" && f.HoldsData && !recreate {
-		return "it may have held data and would come back empty: restore a backup, or run radial drift repair with --recreate"
+		return "it may have held data and would come back empty: undelete that data if radial recovery list has it, restore a backup, " +
+			"or run radial drift repair with --recreate"
 	}
 	return f.Unrepairable
 }

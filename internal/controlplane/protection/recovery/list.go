@@ -44,9 +44,24 @@ func (s *Service) serveTerminating(w http.ResponseWriter, r *armhttp.Request) er
 	return armhttp.WriteJSON(w, http.StatusOK, arm.TerminatingList{Value: all})
 }
 
+// serveMissing serves [arm.MissingPath].
+func (s *Service) serveMissing(w http.ResponseWriter, r *armhttp.Request) error {
+	subject, err := s.queryID(r)
+	if err != nil {
+		return err
+	}
+	all, err := s.Missing.List(r.Context(), subject)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	return armhttp.WriteJSON(w, http.StatusOK, arm.MissingList{Value: all})
+}
+
 // list returns the entries that concern a subject, or all if that is zero. It reads the volumes from their clusters.
 func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, error) {
 	list, cs := arm.DeletedList{Value: []arm.DeletedResource{}}, cluster.NewConnections(s.o.Resolver)
+	list.Restricted = !permission.May(ctx, auth.Govern, record.LocalPlane)
 	concerns := func(r *record.Record) bool {
 		return subject.IsZero() || r == nil || slices.ContainsFunc([]core.ID{r.Resource.ID, r.Group.ID, r.Environment.ID}, subject.Equal)
 	}
@@ -176,7 +191,7 @@ func (s *Service) describe(ctx context.Context, r *record.Record, volumes []reco
 		})
 	}
 
-	if e.Expiring, err = s.Window.IsExpiring(ctx, r, volumes); err != nil {
+	if e.ExpiresSoon, e.Expiring, err = s.Window.IsExpiring(ctx, r, volumes); err != nil {
 		return e, err
 	}
 	kept, err := s.Reports.IsKeptForReport(ctx, r, settings, volumes...)
@@ -195,6 +210,7 @@ func (s *Service) describeDeferred(ctx context.Context, entry *record.Record) (e
 	if e.KeptBecause, err = s.Outside.KeptBecause(ctx, entry); e.KeptBecause == "" {
 		e.PurgeTime = d.Deadline
 		e.Expiring = !d.Forgotten && d.Failure == "" && d.Deadline.Sub(s.o.Now()) <= abandoned.Announcement
+		e.ExpiresSoon = e.Expiring
 	}
 	return e, err
 }

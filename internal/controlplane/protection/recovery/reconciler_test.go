@@ -149,7 +149,7 @@ func TestTheExpiryOfUsedDataIsAnnouncedADayAhead(t *testing.T) {
 		"after an outage":            {claim: "data-db-0", keepData: true, left: -time.Hour, announced: 1, policy: "Retain"},
 		"of a replica":               {claim: "data-db-1", keepData: true, left: 3 * time.Hour, policy: "Delete"},
 		"without keepData":           {claim: "data-db-0", left: 3 * time.Hour, policy: "Delete"},
-		"the same after that outage": {claim: "data-db-0", left: -time.Hour, policy: "Delete"},
+		"the same after that outage": {claim: "data-db-0", left: -time.Hour, policy: "Retain"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())

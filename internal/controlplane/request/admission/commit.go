@@ -3,6 +3,7 @@ package admission
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -69,6 +70,8 @@ type Undeletion struct {
 	Record core.ID
 	// Volumes are those that the request has named.
 	Volumes []core.ID
+	// Claims are those for which a user has chosen among several volumes. They tell that choice from a restart, which also names volumes.
+	Claims []core.ID
 	// Changes says what happens to claims. A plan lists them beside the changes of the run.
 	Changes []change.Change
 	// Awaited reports that a restored claim names one of the volumes, so a run in progress would wait for it in vain.
@@ -80,7 +83,9 @@ type Undeletion struct {
 }
 
 // Causes returns the causes of the undeletion's operation, from which a worker learns what to bring back.
-func (u Undeletion) Causes() []core.ID { return append([]core.ID{u.Record}, u.Volumes...) }
+func (u Undeletion) Causes() []core.ID {
+	return slices.Concat([]core.ID{u.Record}, u.Volumes, u.Claims)
+}
 
 // Parts returns what the undeletion adds to the identity of a request in its plan.
 func (u Undeletion) Parts() map[string]any {

@@ -38,6 +38,8 @@ type API struct {
 	Abandoned func(context.Context) ([]wire.Abandonment, error)
 	// Terminating lists the readable resources whose pods run on deleted PVCs.
 	Terminating func(context.Context) ([]wire.TerminatingData, error)
+	// MissingData lists the readable databases of a resource, an application or an environment that lack their server or their PVC.
+	MissingData func(context.Context, core.ID) ([]wire.MissingData, error)
 	// Backups lists the state of the backups that the caller may see.
 	Backups func(context.Context) ([]wire.ResourceBackups, error)
 	// ShowOperation returns an operation as the caller may see it.
@@ -73,6 +75,7 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 	sources.PossibleCauses = s.Topology.PossibleCauses
 	sources.Rollout = plane.rollout
+	sources.MissingData = s.MissingData
 	sources.ServiceCluster = s.ServiceCluster
 	explanation, err := diagnose.Explain(ctx, sources, id)
 	if err == nil {
@@ -109,6 +112,12 @@ func (s API) explainMembers(ctx context.Context, subject core.ID, e *wire.Explan
 		return err
 	}
 	diagnose.AddTerminating(e, subject, terminating)
+
+	missing, err := s.MissingData(ctx, subject)
+	if err != nil {
+		return err
+	}
+	diagnose.AddMissingData(e, missing)
 
 	backups, err := s.Backups(ctx)
 	diagnose.AddBackups(e, subject, backups)

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/protect"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
@@ -40,11 +42,11 @@ func Find(ctx context.Context, p *protect.Data) (all []Object, _ error) {
 		if !cluster.HasVolumes(output) || !cluster.IsReachable(output) {
 			continue
 		}
-		o, err := examine(ctx, p, output.ID, own)
-		if cluster.IgnoreForbidden(err) != nil && !errors.Is(err, extension.ErrUnknownCluster) {
+		switch o, err := examine(ctx, p, output.ID, own); {
+		case apierrors.IsForbidden(err), errors.Is(err, extension.ErrUnknownCluster):
+		case err != nil:
 			return nil, err
-		}
-		if err == nil && (o.Deleted || o.HasLostClaim()) {
+		case o.Deleted, o.HasLostClaim():
 			all = append(all, o)
 		}
 	}

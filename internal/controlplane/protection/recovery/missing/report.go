@@ -60,4 +60,3 @@ func (s *Service) findDatabases(ctx context.Context, r core.Resource) (*protect.
 		return holdsBackups || abandoned.IsStale(stale, o.ID)
 	}), err
 }
-

@@ -22,12 +22,14 @@ type Selection struct {
 func (r *Record) SelectVolumes(volumes []Volume, alive map[string]bool, named []string, operation string) (s Selection) {
 	volumes = slices.DeleteFunc(slices.Clone(volumes), func(v Volume) bool { return !v.Released && !v.IsHeldBy(operation) })
 	for _, name := range named {
-		if !slices.ContainsFunc(volumes, func(v Volume) bool { return v.Name == name && r.ClaimOf(v).CustomResource != "" }) {
-			return Selection{Obstacle: fmt.Sprintf("it has no volume %.100q of an operator: see `radial recovery list -o json`", name)}
+		if !slices.ContainsFunc(volumes, func(v Volume) bool { return v.Name == name }) {
+			return Selection{Obstacle: fmt.Sprintf("it has no volume %.100q: see `radial recovery list -o json`", name)}
 		}
 	}
 
-	s.Returning = Choose(r.VolumesOwnedBy("", volumes), operation)
+	if s = r.chooseForClaims(r.VolumesOwnedBy("", volumes), named, operation); s.Obstacle != "" {
+		return s
+	}
 	var running string
 	for _, o := range r.CustomResources {
 		own := r.VolumesOwnedBy(o.UID, volumes)

@@ -78,7 +78,7 @@ func (r *run) findUnrecorded(ctx context.Context, home record.NamespaceID, last 
 	return nil, nil
 }
 
-// unusedVolumes returns a volume for each claim of a deleted resource, unless it was purged or the claim has other data again. If a
+// unusedVolumes returns the volumes of a deleted resource, unless they were purged or their claim has other data again. If a
 // deleted claim has not released its volume yet, it only names that claim. reverts means that the run would undo an edit.
 func (r *run) unusedVolumes(ctx context.Context, from *record.Record, reverts bool) (unused []record.Volume, terminating string, _ error) {
 	volumes, err := r.data.Clusters.VolumesOf(ctx, from.Name, from.ClusterNames())
@@ -102,7 +102,7 @@ func (r *run) unusedVolumes(ctx context.Context, from *record.Record, reverts bo
 		}
 	}
 
-	candidates := record.Choose(from.VolumesOwnedBy("", volumes), r.job.Operation.ID)
+	candidates := from.WithoutOutdatedReplicas(from.VolumesOwnedBy("", volumes), r.job.Operation.ID)
 	for _, o := range from.CustomResources {
 		own := from.VolumesOwnedBy(o.UID, volumes)
 		inUse := slices.ContainsFunc(own, func(v record.Volume) bool { return v.Bound && !v.IsHeldBy(r.job.Operation.ID) })

@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/start"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undelete"
@@ -21,6 +22,8 @@ type gatherer struct {
 	candidates map[*start.Entry]*candidate
 	// requestedBy is the owner of the requester, once that fact is known.
 	requestedBy core.Owner
+	// returned names the entries that have come back for deleted PVCs.
+	returned []string
 }
 
 // candidate is what the facts about an entry were read from, and what its return needs.
@@ -31,13 +34,8 @@ type candidate struct {
 	outside            *recipe.OutsideData
 }
 
-// gatherFacts returns the facts about a run. It reads nothing from a cluster.
-func (r *run) gatherFacts(ctx context.Context, requested *record.Record) (*gatherer, error) {
-	entries, err := r.service.Records.OutsideOf(ctx, r.data.Resource.ID)
-	if err != nil {
-		return nil, err
-	}
-
+// newGatherer returns the facts about a run on its present inventory, without any entry that the inventory has left.
+func (r *run) newGatherer() *gatherer {
 	g := &gatherer{run: r, candidates: map[*start.Entry]*candidate{}}
 	g.facts = start.Facts{
 		Existing: resource.IsExisting(r.data.Resource), Stack: deployment.IsStack(r.data.Resource.ID), HasRecords: len(r.data.Known) > 0,
@@ -45,8 +43,19 @@ func (r *run) gatherFacts(ctx context.Context, requested *record.Record) (*gathe
 		Unrecorded: lazy(g, func(ctx context.Context) (*start.Unrecorded, error) {
 			return r.findUnrecorded(ctx, record.NamespaceOf(g.requestedBy), r.predecessor)
 		}),
+		HasVolumes: len(r.data.Known) > 0 && slices.ContainsFunc(r.data.Outputs, cluster.HasVolumes), Lost: lazy(g, g.readLost),
+	}
+	return g
+}
+
+// gatherFacts returns the facts about a run. It reads nothing from a cluster.
+func (r *run) gatherFacts(ctx context.Context, requested *record.Record) (*gatherer, error) {
+	entries, err := r.service.Records.OutsideOf(ctx, r.data.Resource.ID)
+	if err != nil {
+		return nil, err
 	}
 
+	g := r.newGatherer()
 	if requested != nil {
 		if i := slices.IndexFunc(entries, func(e *record.Record) bool { return e.Name == requested.Name }); i >= 0 {
 			entries[0], entries[i] = entries[i], entries[0]
@@ -139,7 +148,7 @@ func (g *gatherer) lastEntry(from *record.Record) *start.Entry {
 	r, e := g.run, new(start.Entry)
 	c := g.describe(e, from)
 
-	e.Declared = lazy(g, func(ctx context.Context) (bool, error) { return !r.hasOtherRecipe(ctx, from), nil })
+	e.Declared = lazy(g, func(ctx context.Context) (bool, error) { return !r.omits(ctx, from.Objects()), nil })
 	e.SameTenant = lazy(g, func(ctx context.Context) (bool, error) { return r.isHeirOf(ctx, from, g.requestedBy) })
 	e.SameEnvironment = lazy(g, func(context.Context) (bool, error) { return from.Environment.ID.Equal(r.data.Environment.ID), nil })
 	e.Owner = lazy(g, func(ctx context.Context) (start.Owner, error) { return r.compareOwner(ctx, from, g.requestedBy) })

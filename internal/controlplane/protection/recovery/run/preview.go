@@ -39,12 +39,13 @@ func (r *run) wantedObjects(ctx context.Context, from *record.Record) (wanted []
 	return wanted, nil
 }
 
-// hasOtherRecipe reports whether a new resource selects a recipe that is known not to use the volumes of a record.
-func (r *run) hasOtherRecipe(ctx context.Context, from *record.Record) bool {
+// omits reports whether the recipe of the run is known to declare none of some objects.
+func (r *run) omits(ctx context.Context, objects []core.ID) bool {
 	changes, err := r.preview(ctx)
 	return err == nil && !slices.ContainsFunc(changes, func(c change.Change) bool {
 		unnamed := c.ID.IsZero() && c.Address != recipe.OutputsAddress && (c.Action == change.Unknown || dataloss.IsInCluster(c.Address))
-		return unnamed || slices.ContainsFunc(from.Objects(), c.ID.Equal)
+		declared := c.Action != change.Delete && c.Action != change.Retain
+		return declared && (unnamed || slices.ContainsFunc(objects, c.ID.Equal))
 	})
 }
 

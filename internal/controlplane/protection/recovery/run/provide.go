@@ -9,13 +9,17 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// provideData asks [start.Decide] what the run starts on, and carries that out. requested is the entry that a user has named, or nil.
+// provideData gives the run the data that it starts on. requested is the entry that a user has named, or nil.
 func (r *run) provideData(ctx context.Context, requested *record.Record) error {
 	g, err := r.gatherFacts(ctx, requested)
 	if err != nil {
 		return err
 	}
+	return r.decide(ctx, g)
+}
 
+// decide asks [start.Decide] what the run starts on, and carries that out.
+func (r *run) decide(ctx context.Context, g *gatherer) (err error) {
 	for {
 		d := start.Decide(&g.facts)
 		again := true
@@ -46,6 +50,9 @@ func (r *run) keepData(ctx context.Context, g *gatherer) error {
 			return err
 		}
 	}
+	if r.job.Operation.Kind == core.KindRepair { // It takes nothing over.
+		return nil
+	}
 	return r.undeletion.RestoreLeftPasswords(ctx)
 }
 
@@ -60,13 +67,20 @@ func (r *run) returnData(ctx context.Context, g *gatherer, d start.Decision) (ag
 	}
 
 	r.undeletion.Reverts = d.Reason == start.RevertedEdit
+	r.undeletion.KeepsPasswords = d.Reason == start.DeletedPVC
 	err := r.undeletion.BringBack(ctx, c.from, c.returning)
 	if core.IsCode(err, core.CodeConflict) {
 		d.Entry.Conflict = err.Error()
 		return true, nil
 	}
 	r.automatic = c.from
-	return false, err
+	if d.Reason != start.DeletedPVC {
+		return false, err
+	}
+
+	g.returned = append(g.returned, c.from.Name) // Another object may have lost its PVC before the last run.
+	g.facts.Lost = lazy(g, g.readLost)
+	return true, err
 }
 
 func (r *run) returnOutside(ctx context.Context, g *gatherer, e *start.Entry) error {

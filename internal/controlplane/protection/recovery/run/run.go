@@ -181,6 +181,9 @@ func (r *run) before(ctx context.Context) (err error) {
 		r.warn("protect the volumes", r.data.Ensure(ctx))
 	}
 
+	if r.job.Operation.Kind == core.KindRepair { // It may start a server, or create one again.
+		return r.decide(ctx, r.newGatherer())
+	}
 	if mode != core.RecoveryRenew {
 		return nil
 	}

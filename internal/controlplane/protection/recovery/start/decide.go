@@ -1,7 +1,7 @@
 // Package start decides what a run starts on: its earlier data, an empty store, a wait or a refusal. It reads and writes nothing.
 //
 // A run undeletes without a request if a tool has deleted its resource and created it again, has undone the edit that replaced its
-// volumes, or has restored a PVC that names a kept volume. No data passes to another tenant.
+// volumes, has restored a PVC that names a kept volume, or has deleted a PVC that the run needs. No data passes to another tenant.
 package start
 
 // Decide applies the rules in their order. If a rule needs a fact that is not known, the action is [Gather].
@@ -28,6 +28,9 @@ func Decide(f *Facts) Decision {
 		return d
 	}
 	if d := restoredPVC(f); d.decided() {
+		return d
+	}
+	if d := deletedPVC(f); d.decided() {
 		return d
 	}
 	return fallback
@@ -217,6 +220,31 @@ func restoredPVC(f *Facts) Decision {
 		return first(checkNamespaces(e), undelete(f, e, RestoredPVC))
 	}
 	return undecided
+}
+
+// deletedPVC brings back the volumes whose PVCs somebody has deleted, alone or with their server. A namespace that was deleted and created
+// again may be another tenant's, so it starts empty like any other resource there.
+func deletedPVC(f *Facts) Decision {
+	switch e := f.Lost.value; {
+	case !f.HasVolumes, f.Existing:
+		return undecided
+	case !f.Settings.known:
+		return gather(&f.Settings)
+	case !f.Settings.value.KeepsData:
+		return undecided
+	case !f.Lost.known:
+		return gather(&f.Lost)
+	case e == nil:
+		return undecided
+	case !e.DeletedNamespace.known:
+		return gather(&e.DeletedNamespace)
+	case e.DeletedNamespace.value != "":
+		return undecided
+	case e.Volumes.known && e.Volumes.value.InUse:
+		return refuse(PVCInUse, e, e.Volumes.value.Terminating)
+	default:
+		return first(checkVolumes(e, Decision{Action: Present, Reason: NoKeptVolumes, Entry: e}), checkTeam(e), undelete(f, e, DeletedPVC))
+	}
 }
 
 // undelete returns the volumes of an entry that the run may have, unless Radial cannot bring them back by itself.

@@ -245,10 +245,42 @@ func TestWhatARunStartsOnWhenARestoredPVCNamesAKeptVolume(t *testing.T) {
 		},
 		"in a namespace with a new uid": {
 			edit:   func(_ *Facts, e *Entry) { e.DeletedNamespace = Known("shop") },
-			action: Refuse, reason: NamespaceDeleted, message: "namespace shop has been deleted since",
+			action: Refuse, reason: NamespaceDeleted, message: "namespace shop has been deleted since, so an Owner",
 		},
 		"in a new group or environment": {
 			edit: func(_ *Facts, e *Entry) { e.SameTenant = no }, action: Refuse, reason: TenantDeleted, message: "a PVC waits for it",
+		},
+	})
+}
+
+func TestWhatARunStartsOnWhenSomebodyHasDeletedItsPVC(t *testing.T) {
+	base := func(e *Entry) Facts {
+		return Facts{Settings: keepsData, HasRecords: true, HasVolumes: true, Lost: Known(e)}
+	}
+	check(t, base, map[string]decisionCase{
+		"under keepData": {action: Return, reason: DeletedPVC},
+		"in a stack":     {edit: func(f *Facts, _ *Entry) { f.Stack = true }, action: Return, reason: DeletedPVC},
+		"without keepData": {
+			edit: func(f *Facts, _ *Entry) { f.Settings, f.Lost = always, Fact[*Entry]{} }, action: Present, reason: Provisioned,
+		},
+		"if no volume is kept": {edit: func(f *Facts, _ *Entry) { f.Lost = Known[*Entry](nil) }, action: Present, reason: Provisioned},
+		"with its namespace": {
+			edit: func(_ *Facts, e *Entry) { *e = Entry{DeletedNamespace: Known("shop")} }, action: Present, reason: Provisioned,
+		},
+		"while its pods stop": {
+			edit:   func(_ *Facts, e *Entry) { e.Volumes = Known(Volumes{Terminating: "shop/data"}) },
+			action: Wait, reason: PVCTerminating, message: "PVC shop/data",
+		},
+		"while its server runs on it": {
+			edit:   func(_ *Facts, e *Entry) { e.Volumes = Known(Volumes{Terminating: "shop/data", InUse: true}) },
+			action: Refuse, reason: PVCInUse, message: "Do not delete the pod, but run `radial recovery undelete a`",
+		},
+		"for the second time": {
+			edit:   func(_ *Facts, e *Entry) { e.Obstacle = Known("PVC shop/data has 2 kept volumes") },
+			action: Refuse, reason: CannotUndelete, message: "has 2 kept volumes",
+		},
+		"before its team was created": {
+			edit: func(_ *Facts, e *Entry) { e.LaterTeam = Known("blog") }, action: Refuse, reason: LaterTeam, message: "an Owner",
 		},
 	})
 }

@@ -48,6 +48,7 @@ const (
 	SameID       Reason = "SameID"
 	RevertedEdit Reason = "RevertedEdit"
 	RestoredPVC  Reason = "RestoredPVC"
+	DeletedPVC   Reason = "DeletedPVC"
 )
 
 // These are the reasons of [Wait].
@@ -70,6 +71,7 @@ const (
 	CannotUndelete   Reason = "CannotUndelete"
 	NotDeclared      Reason = "NotDeclared"
 	RestartFailed    Reason = "RestartFailed"
+	PVCInUse         Reason = "PVCInUse"
 )
 
 // NoRecord says why a volume whose record is lost cannot be undeleted. It is worded to follow "because".
@@ -105,6 +107,9 @@ func (d Decision) Err(resource string) error {
 	case RecordLost:
 		return core.Errorf(core.CodeUndeletionRefused, "%s is not provisioned, because volume %s has its earlier data, and %s, "+
 			"or delete the data permanently with `radial recovery purge %s`", resource, d.Detail, NoRecord, d.Entry.Name)
+	case PVCInUse:
+		return core.Errorf(core.CodeUndeletionRefused, "%s is not changed, because it runs on the deleted PVC %s, and its next pod would start "+
+			"empty. Do not delete the pod, but run `radial recovery undelete %s`, which restarts it with its data", resource, d.Detail, d.Entry.Name)
 	case NotDeclared:
 		return core.Errorf(core.CodeConflict, "cannot undelete: the recipe of %s does not use %s: revert the change that abandoned it",
 			resource, d.Detail)
@@ -116,21 +121,22 @@ func (d Decision) Err(resource string) error {
 
 // obstacle says why the data of an entry does not return by itself.
 func (d Decision) obstacle() string {
+	const needsOwner = ", so an Owner of the environment must decide" // Nobody else may see the entry.
 	switch d.Reason {
 	case NamespaceUnknown:
 		return "it is not known to belong to namespace " + d.Detail
 	case NamespaceDeleted:
-		return "namespace " + d.Detail + " has been deleted since"
+		return "namespace " + d.Detail + " has been deleted since" + needsOwner
 	case OtherEnvironment:
 		return "it was in another environment"
 	case OtherOwner:
 		return "it had another owner"
 	case GroupDeleted:
-		return "its resource group has been deleted since"
+		return "its resource group has been deleted since" + needsOwner
 	case TenantDeleted:
-		return "a PVC waits for it, but its resource group or its environment has been deleted since"
+		return "a PVC waits for it, but its resource group or its environment has been deleted since" + needsOwner
 	case LaterTeam:
-		return "it was deleted before team " + d.Detail + " was created, so an Owner of the environment must decide"
+		return "it was deleted before team " + d.Detail + " was created" + needsOwner
 	case UnknownOperator:
 		return "Radial does not know whether its operator reuses the volumes"
 	}

@@ -54,6 +54,10 @@ type Facts struct {
 	Left []*Entry
 	// Restored lists the entries for whose volumes a PVC from a backup may wait, the newest first.
 	Restored []*Entry
+	// HasVolumes means that its inventory may have PVCs. Lost then has the kept volumes of those that the run needs, and that somebody has
+	// deleted. It may be nil.
+	HasVolumes bool
+	Lost       Fact[*Entry]
 }
 
 // Requester is what has asked for a resource, or for the one whose recipe has created it.
@@ -103,6 +107,8 @@ type Volumes struct {
 	Available bool
 	// Terminating names a deleted PVC that has not released its volume yet, or is empty.
 	Terminating string
+	// InUse means that the resource's own server still runs on that PVC, so that waiting does not release it.
+	InUse bool
 	// OfUnknownOperator means that Radial does not know whether their operator would reuse them.
 	OfUnknownOperator bool
 }

@@ -81,6 +81,9 @@ func (s *Service) Preview(
 		if slices.Contains(named, v.Name) || len(e.restarted) > 0 {
 			u.Volumes = append(u.Volumes, core.KubernetesID(v.Cluster, "", "", "PersistentVolume", v.Name))
 		}
+		if slices.Contains(named, v.Name) && from.ClaimOf(v).CustomResource == "" {
+			u.Claims = append(u.Claims, record.ClaimID(v.ClaimRef()))
+		}
 	}
 	return stored, u, err
 }

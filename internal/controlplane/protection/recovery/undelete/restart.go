@@ -126,11 +126,19 @@ func readKept(ctx context.Context, p *protect.Data, ids []core.ID) (all []record
 }
 
 func (r *Operation) namedVolumes() []core.ID {
-	return slices.DeleteFunc(slices.Clone(r.job.Operation.Causes), record.IsRecord)
+	return slices.DeleteFunc(slices.Clone(r.job.Operation.Causes), func(id core.ID) bool { return record.IsRecord(id) || isClaim(id) })
 }
 
-// restartedVolumes returns the volumes that the operation names, unless they are an operator's. It is a restart if there are any.
+func isClaim(id core.ID) bool {
+	return cluster.Kinds[strings.ToLower(id.Type())] == cluster.ClaimResource
+}
+
+// restartedVolumes returns the volumes that the operation names, unless they are an operator's, or a user has chosen them for their
+// claims. It is a restart if there are any.
 func (r *Operation) restartedVolumes(ctx context.Context, from *record.Record) ([]record.Volume, error) {
+	if slices.ContainsFunc(r.job.Operation.Causes, isClaim) {
+		return nil, nil
+	}
 	volumes, err := readKept(ctx, r.data, r.namedVolumes())
 	if err != nil {
 		return nil, err

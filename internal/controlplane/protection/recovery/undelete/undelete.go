@@ -55,6 +55,8 @@ type Operation struct {
 	Reverts bool
 	// Restarts means that the undeletion gives running pods their own volumes back.
 	Restarts bool
+	// KeepsPasswords means that the resource has had no other data since, so that its present passwords are those of the returning data.
+	KeepsPasswords bool
 
 	// Returned lists the claims that the operation has brought back.
 	Returned []record.Ref
@@ -425,7 +427,7 @@ func (r *Operation) restorePasswords(ctx context.Context, from *record.Record, c
 		}
 	}
 	isStack := deployment.IsStack(r.data.Resource.ID)
-	whole := !isStack && len(e.staying) == 0
+	whole := !isStack && len(e.staying) == 0 && !r.KeepsPasswords
 	if whole || r.Reverts || len(r.data.Outputs) == 0 {
 		if err := r.restoreGenerated(ctx, c); err != nil {
 			return err
@@ -436,7 +438,7 @@ func (r *Operation) restorePasswords(ctx context.Context, from *record.Record, c
 		if isStack && !needed && r.job.Operation.Kind == core.KindUndelete {
 			continue
 		}
-		onlyForReturning := isStack && needed && !slices.Contains(inUse, m.Ref)
+		onlyForReturning := isStack && needed && !slices.Contains(inUse, m.Ref) && !r.KeepsPasswords
 		if err := r.restoreSecret(ctx, from, m, whole || onlyForReturning); err != nil {
 			return err
 		}

@@ -10,39 +10,40 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 )
 
-// Radial does not see every move, such as one into another namespace. So where an environment keeps data, the expiry of used data is
-// announced a day ahead. This file decides that for volumes.
+// Radial does not see every move, such as one into another namespace. So the expiry of used data is announced a day ahead. This file
+// decides that for volumes.
 
-// IsExpiring reports whether the expiry of some volumes of a record, which may be nil, is announced now.
-func (s *Service) IsExpiring(ctx context.Context, r *record.Record, volumes []record.Volume) (bool, error) {
+// IsExpiring reports whether the expiry of some volumes of a record, which may be nil, is announced now. That raises an alert only
+// where data is kept, because deletions are routine elsewhere.
+func (s *Service) IsExpiring(ctx context.Context, r *record.Record, volumes []record.Volume) (announced, alerts bool, _ error) {
 	soon := slices.DeleteFunc(slices.Clone(volumes), func(v record.Volume) bool {
 		return v.Marks.Due || v.Marks.Deadline.IsZero() || v.Marks.Deadline.Sub(s.Now()) > abandoned.Announcement
 	})
 	if len(soon) == 0 {
-		return false, nil
+		return false, false, nil
 	}
 	settings, err := s.Records.SettingsFor(ctx, r)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	kept, err := s.Reports.IsKeptForReport(ctx, r, settings, volumes...)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	if kept {
-		return false, nil
+		return false, false, nil
 	}
 
 	for _, v := range soon {
 		needed, err := s.needsAnnouncement(ctx, r, settings, v)
 		if err != nil {
-			return false, err
+			return false, false, err
 		}
 		if needed {
-			return true, nil
+			return true, r == nil || settings.KeepData || r.KeepData, nil
 		}
 	}
-	return false, nil
+	return false, false, nil
 }
 
 // needsAnnouncement reports whether a volume expires, and may have the only copy of used data. Without a record, it may.
@@ -52,14 +53,14 @@ func (s *Service) needsAnnouncement(ctx context.Context, r *record.Record, in re
 		return false, nil
 	case r == nil:
 		return true, nil
-	case !(in.KeepData || r.KeepData), r.IsReplica(v), r.HoldsBackups(v):
+	case r.IsReplica(v), r.HoldsBackups(v):
 		return false, nil
 	}
 	unused, err := s.Reports.WasUnused(ctx, r.Resource)
 	return !unused, err
 }
 
-// CountExpiring counts the entries whose expiry is announced, among the volumes that [Service.FollowVolumes] has in this process.
+// CountExpiring counts the entries whose expiry raises an alert, among the volumes that [Service.FollowVolumes] has in this process.
 func (s *Service) CountExpiring(ctx context.Context) (count int, _ error) {
 	released := s.released.Load()
 	if released == nil {
@@ -71,11 +72,11 @@ func (s *Service) CountExpiring(ctx context.Context) (count int, _ error) {
 	}
 
 	for name, volumes := range *released {
-		expiring, err := s.IsExpiring(ctx, records[name], volumes)
+		_, alerts, err := s.IsExpiring(ctx, records[name], volumes)
 		if err != nil {
 			return 0, err
 		}
-		if expiring {
+		if alerts {
 			count++
 		}
 	}

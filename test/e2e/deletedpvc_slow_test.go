@@ -1,0 +1,245 @@
+//go:build integration && slow
+
+package e2e
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+func TestARunAsksTheClusterForItsVolume(t *testing.T) {
+	i := newInstallation(t)
+	for name, test := range map[string]func(site){
+		"server": site.testRunAfterDeletedServer, "rollback": site.testRollbackAfterDeleteAll, "repair": site.testRepairAfterDeletedServer,
+		"in-use": site.testRunOnDeletedPVC, "twice": site.testRunAfterTwoLosses, "purged": site.testRunAfterPurge,
+		"stack": site.testStackAfterDeletedPVC, "orphaned": site.testServerWithoutItsPVCs, "operator": site.testRunAfterDeletedCluster,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(i.newSite(t, name, "--keep-data"))
+		})
+	}
+}
+
+func TestNoAdviceAndNoRolloutStartsADatabaseEmpty(t *testing.T) {
+	i := newInstallation(t)
+	for name, test := range map[string]func(site){
+		"rollout": site.testRolloutSkipsLostVolume, "choice": site.testChoiceAmongVolumes, "note": site.testExpiryIsANote,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(i.newSite(t, name))
+		})
+	}
+}
+
+// loseClaims deletes all PVCs, whatever their StatefulSet would do with them, and waits until so many volumes are kept.
+func (s site) loseClaims(kept int) {
+	s.Helper()
+	s.kubectl("delete", "pvc", "--all")
+	s.awaitKept(kept)
+}
+
+// replaceVolume gives the running database an empty volume, without a run.
+func (s site) replaceVolume(kept int) {
+	s.Helper()
+	s.kubectl("delete", "pvc", "--all", "--wait=false")
+	s.kubectl("delete", "pods", "--all")
+	s.awaitKept(kept)
+	s.awaitPolicy(1, "Retain")
+}
+
+// wantDiagnosis checks that radial why and radial doctor both say some texts about the Recipe db. It returns what radial why says.
+func (s site) wantDiagnosis(want ...string) string {
+	s.Helper()
+	var why commandResult
+	wait.For(s.T, "the diagnosis", func() error {
+		why = s.i.run(s.T, "why", "recipe/db", "-n", s.name)
+		return wait.Unless(why.code == 1 && strings.Contains(why.out, want[0]), "got %d: %s%s", why.code, why.out, why.err)
+	})
+	s.wantText(why.out, want...)
+	s.wantText(s.i.run(s.T, "doctor", "-n", s.name).out, want...)
+	return why.out
+}
+
+// follow runs the first command of radial that a text quotes.
+func (s site) follow(text string) string {
+	s.Helper()
+	command := regexp.MustCompile("`radial (.*?)`").FindStringSubmatch(text)
+	if command == nil {
+		s.Fatalf("there is no command in %q", text)
+	}
+	return s.i.mustRun(s.T, strings.Fields(command[1])...)
+}
+
+func (s site) testRunAfterDeletedServer() {
+	s.request("db", caches, "parameters: {replicas: 2}", "Ready")
+	data := s.write(2, "first")
+	s.kubectl("delete", "statefulsets", "--all")
+	s.loseClaims(2)
+	s.wantDiagnosis("has been deleted, and so has PVC", "radial recovery undelete "+s.entries(1)[0].Name)
+
+	s.request("db", caches, "parameters: {replicas: 2, backupKeep: 9}", "Ready")
+	s.wantData(2, data)
+	s.awaitEvent("db has its data again")
+	s.moves(0)
+	s.entries(0)
+}
+
+func (s site) testRollbackAfterDeleteAll() {
+	s.configure("--approval", "Destructive")
+	s.release("name=shop")
+	s.awaitServing("shop")
+	data := s.write(1, "first")
+	s.kubectl("delete", "all", "--all")
+	s.loseClaims(1)
+	s.wantText(s.i.run(s.T, "doctor", "-n", s.name).out, "has been deleted, and so has PVC")
+
+	if a := s.helm("rollback", "app", "1"); a.code != 0 {
+		s.Fatalf("helm rollback: %s", a.err)
+	}
+	s.awaitServing("shop")
+	s.wantData(1, data)
+}
+
+func (s site) testRepairAfterDeletedServer() {
+	s.request("db", caches, "", "Ready")
+	data := s.write(1, "first")
+	s.kubectl("delete", "statefulsets", "--all")
+	s.loseClaims(1)
+
+	s.i.mustRun(s.T, "drift", "repair", "db", "-e", s.name, "--recreate")
+	s.wantData(1, data)
+}
+
+func (s site) testServerWithoutItsPVCs() {
+	s.request("db", caches, "", "Ready")
+	data := s.write(1, "first")
+	s.kubectl("delete", "statefulsets", "--all", "--cascade=orphan")
+	s.kubectl("delete", "pods", "--all")
+
+	s.follow(s.wantDiagnosis("has been deleted, but not its PVCs", "radial resource reconcile db"))
+	s.wantData(1, data)
+	s.i.mustRun(s.T, "why", "recipe/db", "-n", s.name)
+}
+
+func (s site) testRunOnDeletedPVC() {
+	s.request("db", caches, "", "Ready")
+	data := s.write(1, "first")
+	s.kubectl("delete", "pvc", "--all", "--wait=false")
+
+	s.follow(s.request("db", caches, "parameters: {backupKeep: 9}", "UndeletionRefused"))
+	s.awaitReason("Ready", "Ready")
+	s.wantData(1, data)
+}
+
+func (s site) testRunAfterTwoLosses() {
+	s.request("db", caches, "", "Ready")
+	data := s.write(1, "first")
+	s.replaceVolume(1)
+	s.kubectl("delete", "statefulsets", "--all")
+	s.loseClaims(2)
+
+	refusal := s.request("db", caches, "parameters: {backupKeep: 9}", "UndeletionRefused")
+	s.volumes(0)
+	s.follow(refusal)
+	s.wantData(1, data)
+}
+
+func (s site) testRunAfterPurge() {
+	s.request("db", caches, "", "Ready")
+	s.write(1, "first")
+	s.kubectl("scale", "statefulsets", "--all", "--replicas=0")
+	s.loseClaims(1)
+	s.purgeAll()
+	s.wantDiagnosis("Radial keeps no volume of it", "restore a backup")
+
+	s.kubectl("delete", "statefulsets", "--all")
+	s.request("db", caches, "parameters: {backupKeep: 9}", "Ready")
+	s.wantEmpty()
+}
+
+func (s site) testStackAfterDeletedPVC() {
+	apply := func() { s.applyStack("apply", "-e", s.name) }
+	apply()
+	data := s.write(1, "first")
+	s.loseClaims(1)
+
+	apply()
+	s.wantData(1, data)
+}
+
+func (s site) testRunAfterDeletedCluster() {
+	const group = "postgresql.cnpg.io"
+	s = s.i.newOperandSite(s.T, "cloudnativepg", group)
+	s.configure("--keep-data")
+	s.requestOperand()
+	s.operate(group, 1, `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: pg-1, OWNED},
+		spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`)
+	s.kubectl("patch", "clusters."+group, "pg", "--type=merge", "-p", `{"status": {"currentPrimary": "pg-1", "targetPrimary": "pg-1"}}`)
+	data := s.write(1, "first")
+	s.i.mustRun(s.T, "resource", "reconcile", "db", "-e", s.name) // The record now has the primary.
+	s.kubectl("delete", "clusters."+group, "pg")
+	s.loseClaims(1)
+	s.wantDiagnosis("its Cluster cloudnativepg/pg has been deleted", "radial recovery undelete")
+
+	s.i.mustRun(s.T, "resource", "reconcile", "db", "-e", s.name)
+	s.wantData(1, data)
+}
+
+func (s site) testRolloutSkipsLostVolume() {
+	s.request("db", caches, "", "Ready")
+	data := s.write(1, "first")
+	s.kubectl("scale", "statefulsets", "--all", "--replicas=0")
+	s.loseClaims(1)
+	undelete := "radial recovery undelete " + s.entries(1)[0].Name
+	s.wantDiagnosis("has been deleted, so it would start empty", undelete)
+	s.wantText(s.i.run(s.T, "why", "env/"+s.name).out, undelete)
+
+	const image = "example.invalid/redis:8"
+	s.kubectl("delete", "statefulsets", "--all") // A refresh would create it again.
+	said := s.i.mustRun(s.T, "recipe", "rollout", caches+"/default", "-e", s.name, "-p", "image="+image)
+	s.wantText(said, "1 skipped", "db was skipped", undelete)
+	s.i.mustRun(s.T, "resource", "create", caches, "other", "-e", s.name, "-g", s.name) // The registration has been seen by now.
+	s.i.mustRun(s.T, "resource", "delete", caches, "other", "-g", s.name, "--yes", "--purge")
+	s.volumes(0)
+
+	s.follow(said)
+	s.wantData(1, data)
+	s.wantText(s.kubectl("get", "statefulsets", "-o", "jsonpath={..image}"), image)
+}
+
+func (s site) testChoiceAmongVolumes() {
+	s.request("db", caches, "", "Ready")
+	data, first := s.write(1, "first"), s.only().Name
+	s.replaceVolume(1)
+	second := s.only().Name
+	s.replaceVolume(2)
+	third := s.only().Name
+
+	a := s.i.run(s.T, s.undeleteCommand()...)
+	command := fmt.Sprintf("`radial recovery undelete %s --volume ", s.entries(1)[0].Name)
+	s.wantText(a.err, command+first+"`", command+second+"`")
+	if a.code == 0 || s.only().Name != third {
+		s.Fatalf("the undeletion has chosen a volume: %s%s", a.out, a.err)
+	}
+
+	s.wantText(s.follow(command+first+"`"), "with volume "+first)
+	s.wantData(1, data)
+	s.entries(2)
+	s.i.mustFail(s.T, s.undeleteCommand(), "has several entries", "`radial recovery undelete ")
+}
+
+func (s site) testExpiryIsANote() {
+	s.configure("--recovery-window", "23h")
+	s.request("db", caches, "", "Ready")
+	s.kubectl("delete", "recipe", "db")
+	wait.For(s.T, "the announcement", func() error { return wait.Unless(s.announced(s.name, 1) == "db", "there is none") })
+
+	s.wantText(s.i.mustRun(s.T, "doctor", "-n", s.name), "note: RecoveryEntry")
+	s.wantText(s.i.run(s.T, "recovery", "list", "-e", s.name).err, "is destroyed within a day")
+}
