@@ -103,6 +103,7 @@ func init() {
 		{name: "restore-namespace", scope: ofSite, weight: 2, rough: true, do: (*run).restoreNamespace, plan: func(p place) bool {
 			return p.site.hasOnlyRecipes()
 		}},
+		{name: "place", scope: ofItem, weight: 2, args: placements, rough: true, plan: planPlacement, do: (*run).placeDatabases},
 
 		{name: "stop", scope: ofItem, weight: 2, rough: true, plan: planServerLoss, do: (*run).stopServer},
 		{
