@@ -20,11 +20,6 @@ func TestDeletionsThatWaitOutlastAnUpgradeAndADowngrade(t *testing.T) {
 		}
 		old := released(t, commit)
 		d := developerMode{old, t, filepath.Join(t.TempDir(), "state")}
-		switchTo := func(v version) {
-			d.radial("dev", "stop")
-			d.version = v
-			d.start()
-		}
 		names := []string{"background", "foreground", "patched", "later"}
 		declare := func() {
 			for _, name := range names {
@@ -51,7 +46,7 @@ func TestDeletionsThatWaitOutlastAnUpgradeAndADowngrade(t *testing.T) {
 		d.kubectl("wait", "-n", "default", "secret/foreground", "--for=delete", "--timeout=2m")
 		d.kubectl("patch", "-n", "default", "recipe/patched", "--type=merge", "-p", `{"spec":{"deletionPolicy":"Retain"}}`)
 
-		switchTo(thisTree(t))
+		d = d.switchTo(thisTree(t))
 		d.kubectl("delete", "-n", "default", "recipe/later", "--cascade=foreground", "--timeout=2m")
 		wait.Until(t, "the Recipes are gone", func() bool { return d.kubectl("get", "-n", "default", "recipes", "-o", "name") == "" })
 		wait.Until(t, "three plans wait", func() bool { return waitingPlans() == 3 })
@@ -59,13 +54,13 @@ func TestDeletionsThatWaitOutlastAnUpgradeAndADowngrade(t *testing.T) {
 			t.Errorf("the upgrade changed the databases (-release +now):\n%s", diff)
 		}
 
-		switchTo(old)
+		d = d.switchTo(old)
 		declare()
 		if diff := cmp.Diff(want, databases()); diff != "" {
 			t.Errorf("the release did not take the databases back (-before +now):\n%s", diff)
 		}
 
-		switchTo(thisTree(t))
+		d = d.switchTo(thisTree(t))
 		wait.Until(t, "nothing is left of the deletions", func() bool {
 			return waitingPlans() == 0 && d.kubectl("get", "configmaps", "-A", "-l", "radapp.io/removed-recipe", "-o", "name") == ""
 		})
