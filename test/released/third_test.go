@@ -80,7 +80,7 @@ func useThird(t *testing.T, client version, url string) {
 	radial := func(command string) string {
 		return run(t, nil, client.program("radial"), append(strings.Fields(command), "--server", url)...)
 	}
-	radial("plan apply " + radial("plan list -o name"))
+	radial("plan apply " + radial("plan list -g default -o name"))
 	show(t, client, url, map[string]string{"resource show " + crates + " planned -g default": `"weight": 7`})
 	for command, refusal := range map[string]string{
 		"resource create " + crates + " big --set weight=50":                                "too heavy",
