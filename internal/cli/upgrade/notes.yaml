@@ -16,6 +16,10 @@
         [Roll out the new bundled recipes](reference/data-services.md#new-versions-of-a-recipe) in every environment. Until then, scaling a
         bundled server to zero or deleting its StatefulSet lets Kubernetes delete its PVCs. The rollout restarts no server, wakes no
         stopped one and needs no approval. `radial doctor` names the databases that are still at risk.
+    - topic: scripts
+      text: >-
+        An undo of a rollout after which a resource is not ready ends as `UndoFailed`, where it was `Undone` with `failures`. An undo also
+        cancels a write that only waits for its pods with the rollout's change, and then finishes that write's work.
 
 - commit: "2bba977b"
   name: "0.6.0"
