@@ -28,7 +28,7 @@ type Plan struct {
 	// Target is the id of what the request writes or deletes. For a rollout, it is the environment or the recipe pack.
 	Target string `json:"target"`
 	State  string `json:"state"`
-	// Reason says why the plan needs approval, or why it is stale or superseded.
+	// Reason says why the plan needs approval, beginning with its worst effect, or why it is stale or superseded.
 	Reason string `json:"reason,omitempty"`
 	// Author is the principal that sent the request, such as user:ann. It is "anonymous" on a server without authentication,
 	// and "radial" for a refresh.
@@ -55,6 +55,9 @@ type Plan struct {
 
 	// The remaining fields are not set in lists.
 
+	// Effects says what the plan puts at stake: data that is lost or left behind, then restarts, then the rest. Each text continues
+	// a sentence that begins with "it".
+	Effects []string `json:"effects,omitempty"`
 	// Changes contain no secrets. A stack's plan also has the change type Detach. Of a resource that the caller may not
 	// read, there is only the change type.
 	Changes []WhatIfChange `json:"changes,omitempty"`

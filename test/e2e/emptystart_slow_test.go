@@ -24,7 +24,7 @@ func TestNoEmptyDatabaseGoesLiveUnapproved(t *testing.T) {
 		"chart": site.testRenamedChart, "hook": site.testRenamedHook, "pruned": site.testPrunedFirst, "created": site.testCreatedFirst,
 		"namespace": site.testRecreatedNamespace, "accepted": site.testApprovedEmptyNamespace, "tenant": site.testLaterTeam,
 		"database": site.testOtherDatabase, "claim": site.testUnapprovedLoss, "exempt": site.testExemptRecipes,
-		"workload": site.testReconnectedWorkload, "recipe": site.testRenamedRecipe,
+		"workload": site.testReconnectedWorkload, "recipe": site.testRenamedRecipe, "deletion": site.testApprovedDeletion,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -192,6 +192,24 @@ func (s site) testPrunedFirst() {
 
 	s.request("db", postgreSQL, "", "Ready")
 	s.request("orders", postgreSQL, "parameters: {size: M}", "Ready") // It is an added Recipe now.
+}
+
+// testApprovedDeletion replaces a database with the one approval of its deletion, whose first plan precedes the successor.
+func (s site) testApprovedDeletion() {
+	d := dataSite{s.T, s.i, s.name}
+	s.request("db", postgreSQL, "", "Ready")
+	s.kubectl("delete", "recipe", "db")
+	first := d.awaitPlan("deletes PostgreSQL database db with its data")
+
+	s.request("orders", postgreSQL, "", "WaitingForApproval")
+	s.awaitPlanState(first, arm.PlanStale)
+	second := d.awaitPlan("lets PostgreSQL database orders start empty in the place of db; it also deletes PostgreSQL database db")
+
+	s.i.mustFail(s.T, []string{"env", "update", s.name, "--approval", "None", "--timeout", "5s"},
+		"may let PostgreSQL database orders start empty")
+
+	s.i.mustRun(s.T, "plan", "approve", second)
+	s.request("orders", postgreSQL, "", "Ready")
 }
 
 func (s site) testCreatedFirst() {

@@ -352,7 +352,7 @@ func restartWarning(id core.ID, before map[string]any, paths []string) string {
 	if slices.ContainsFunc(volumes, losesFiles) {
 		return "its pods restart and lose the contents of their emptyDir volumes"
 	}
-	return "its pods restart"
+	return change.PodsRestart
 }
 
 // isMountedAt reports whether a container of a pod mounts a volume at a path.

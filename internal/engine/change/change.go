@@ -137,6 +137,9 @@ type Change struct {
 	Deny       string
 }
 
+// PodsRestart is the [Change].Detail of an update that replaces the pods of a workload, and puts nothing else at risk.
+const PodsRestart = "its pods restart"
+
 // Unpredictable returns a change about which nothing is known.
 func Unpredictable(reason Reason, detail string) Change {
 	return Change{Action: Unknown, Certainty: Potential, Reason: reason, Detail: detail}

@@ -519,6 +519,7 @@ export interface Plan {
   appliedAt?: string;
   operation?: string;
   affected?: string[];
+  effects?: string[];
   changes?: WhatIfChange[];
   unknown?: string[];
   cannotApprove?: string;

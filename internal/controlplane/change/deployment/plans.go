@@ -117,7 +117,7 @@ func (s *Service) propose(a *request, source plan.Source, response *any) plan.Pr
 		}
 		if err == nil && IsStack(stored.ID) {
 			v.Destruction, err = s.departure(ctx, a, stored, v.Changes)
-			v.Destruction = cmp.Or(v.Destruction, a.endangers(stored, v.Changes))
+			v.Destruction, v.Abandonment = cmp.Or(v.Destruction, a.weakens(stored)), a.abandons(v.Changes)
 		}
 		v.Environments = slices.DeleteFunc(v.Environments, func(id core.ID) bool { return !core.IsEnvironment(id.Type()) })
 		return v, err

@@ -10,8 +10,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// endangers says how a request puts the data of a stored stack at risk without deleting anything, or returns "".
-func (a *request) endangers(stored core.Resource, changes []change.Change) string {
+// weakens says which protection of a stored stack a request weakens, or returns "".
+func (a *request) weakens(stored core.Resource) string {
 	before, _, err := readStack(stored)
 	if err != nil || a.stack == nil { // The preview has reported an unreadable stack.
 		return ""
@@ -20,12 +20,18 @@ func (a *request) endangers(stored core.Resource, changes []change.Change) strin
 	// The action of a stack without an owner is an option of each request. That of a DeploymentTemplate is its deletion policy.
 	endsRetention := !stored.Owner.IsZero() && before.Unmanage == stack.Detach && a.stack.Unmanage != stack.Detach
 
-	switch moves := (abandonment.State{}).Predict(changes); {
+	switch {
 	case endsRetention:
 		return "weakens the deletion policy of stack " + a.id.Name()
 	case deniesLess(before.Deny, a.stack.Deny):
 		return "weakens the deny settings of stack " + a.id.Name()
-	case len(moves) > 0:
+	}
+	return ""
+}
+
+// abandons describes the move of a stored stack to empty volumes, or returns "".
+func (a *request) abandons(changes []change.Change) string {
+	if moves := (abandonment.State{}).Predict(changes); a.stack != nil && len(moves) > 0 {
 		return "abandons data: stack " + a.id.Name() + " " + moves[0]
 	}
 	return ""

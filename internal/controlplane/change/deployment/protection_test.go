@@ -26,7 +26,7 @@ func TestWeakeningAStackEndangersItsData(t *testing.T) {
 		"no retention":    {stack.Delete, stack.DenySettings{Mode: stack.DenyDelete}, "deletion policy"},
 	} {
 		a := &request{id: core.GroupID("shop").Resource(stack.Type, "shop"), stack: &stackSpec{Unmanage: c.unmanage, Deny: c.deny}}
-		if got := a.endangers(stored, nil); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+		if got := a.weakens(stored); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

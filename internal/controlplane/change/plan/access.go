@@ -111,8 +111,9 @@ func (s *Service) show(ctx context.Context, r *record) (out arm.Plan, err error)
 	if err := s.open(r); err != nil {
 		return out, err
 	}
-	r.explain(ctx)
+	effects := r.explain(ctx)
 	out = r.Plan
+	out.Effects = textsOf(effects)
 	refusal, err := whyNotApprove(ctx, r)
 	if err != nil {
 		return out, err

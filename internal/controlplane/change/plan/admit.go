@@ -142,6 +142,14 @@ func (r *record) checkUsable() error {
 	return e
 }
 
+// lacksApproval reports whether a request was refused because its plan waits or was rejected.
+func lacksApproval(err error) bool {
+	return core.IsCode(err, core.CodeApprovalRequired) || core.IsCode(err, core.CodePlanRejected)
+}
+
+// planOf returns the name of the plan in an error of [record.checkUsable].
+func planOf(refusal error) string { return core.AsError(refusal).Info[0].Info.(arm.Plan).Name }
+
 func (s *Service) admission(ctx context.Context, r *record) (Admission, error) {
 	r.explain(ctx)
 	if err := r.checkUsable(); err != nil {
@@ -161,8 +169,10 @@ func (s *Service) Save(ctx context.Context, p Proposal) (arm.Plan, error) {
 	}
 	r.Saved = true
 	err = s.create(ctx, r, p.Source.request())
-	r.explain(ctx)
-	return r.Plan, err
+	effects := r.explain(ctx)
+	saved := r.Plan
+	saved.Effects = textsOf(effects)
+	return saved, err
 }
 
 // draft previews a request, and returns a plan for it that is not stored.

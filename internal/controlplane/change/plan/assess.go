@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 )
@@ -18,11 +17,6 @@ import (
 func deletes(o arm.ObjectForecast) bool { return change.Action(o.Action).Destroys() }
 
 func isUnknown(o arm.ObjectForecast) bool { return o.Action == string(change.Unknown) }
-
-func isBudget(o arm.ObjectForecast) bool {
-	id, _ := core.ParseID(o.ID) // An object without an id is not in Kubernetes.
-	return change.IsDisruptionBudget(id)
-}
 
 // isIncomplete reports whether a run may change objects that its forecast does not list.
 func isIncomplete(f arm.ResourceForecast) bool {
@@ -36,40 +30,6 @@ func (r row) isConnectionSecret(object string) bool {
 	return r.Stateless && err == nil && strings.EqualFold(id.Type(), "core/Secret")
 }
 
-// destructionOf says what a forecast destroys or may destroy, or returns "".
-func (r row) destructionOf(f arm.ResourceForecast) string {
-	for _, o := range f.Objects {
-		switch {
-		case r.isConnectionSecret(o.ID), releasesRole(o), deletes(o) && isBudget(o):
-		case deletes(o) && !f.DataLoss && taskKind(o) != "": // It has finished.
-		case deletes(o):
-			return fmt.Sprintf("%ss %s of %s", strings.ToLower(o.Action), objectName(o), nameOf(r.ID))
-		case abandonsData(o):
-			return fmt.Sprintf("stops using %s of %s", objectName(o), nameOf(r.ID))
-		case isUnknown(o) && r.Before != nil:
-			return fmt.Sprintf("may delete or replace %s of %s", objectName(o), nameOf(r.ID))
-		}
-	}
-	if len(f.Abandons) > 0 {
-		return r.describeAbandonment(f.Abandons)
-	}
-	if len(f.Withdrawn) > 0 {
-		return r.describeWithdrawal(f.Withdrawn)
-	}
-	if isIncomplete(f) && r.Before != nil && !r.Stateless {
-		return r.describeUnknown(f)
-	}
-	return ""
-}
-
-func (r row) describeUnknown(f arm.ResourceForecast) string {
-	if f.Conflict {
-		return fmt.Sprintf("conflicts with another client's change to the objects of %s, so it cannot be previewed, and fails without "+
-			"--force-conflicts or the annotation %s=true", nameOf(r.ID), radapp.AnnotationForceConflicts)
-	}
-	return "may delete or replace objects of " + nameOf(r.ID)
-}
-
 // conflict returns the error for a request that writes a resource whose run would fail at a field of another client, or nil.
 func (c *content) conflict() error {
 	for _, e := range c.Changes {
@@ -81,18 +41,6 @@ func (c *content) conflict() error {
 	return nil
 }
 
-// describeAbandonment names the first of some moves to empty volumes, or returns "".
-func (r row) describeAbandonment(moves []string) string {
-	if len(moves) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("abandons data: %s %s", nameOf(r.ID), moves[0])
-}
-
-func (r row) describeWithdrawal(names []string) string {
-	return fmt.Sprintf("withdraws %s of %s from workloads", core.Truncate(strings.Join(names, ", "), 200), nameOf(r.ID))
-}
-
 // changesObjects reports whether a forecast has any change that an approval must cover.
 func changesObjects(f arm.ResourceForecast) bool {
 	objects := slices.ContainsFunc(f.Objects, func(o arm.ObjectForecast) bool { return !releasesRole(o) })
@@ -102,32 +50,6 @@ func changesObjects(f arm.ResourceForecast) bool {
 // changes reports whether the row itself is known to change.
 func (r row) changes() bool {
 	return r.Deleted || r.Before == nil || r.After != nil && !maps.Equal(r.Before, r.After)
-}
-
-// destruction names the first destructive change of a plan, or returns "". What cannot be predicted counts.
-func (c *content) destruction(mayName func(core.ID) bool) string {
-	var found []difference
-	for _, e := range c.Changes {
-		switch action := e.action(); {
-		case action == change.Delete && !e.Spent:
-			found = append(found, difference{e.Resource, "deletes " + e.name()})
-		case action == change.Unknown:
-			found = append(found, difference{e.Resource, "may delete or replace " + e.name()})
-		}
-	}
-	for _, key := range slices.Sorted(maps.Keys(c.Rows)) {
-		r := c.Rows[key]
-		if destruction := cmp.Or(r.Destruction, r.Abandonment, r.destructionOf(c.Forecasts[key])); destruction != "" {
-			found = append(found, difference{r.ID, destruction})
-		}
-	}
-	if i := slices.IndexFunc(found, func(d difference) bool { return d.about.IsZero() || mayName(d.about) }); i >= 0 {
-		return found[i].text
-	}
-	if len(found) > 0 {
-		return "deletes, replaces or moves something in another resource group, or may do so"
-	}
-	return c.Destruction
 }
 
 // changesAnything reports whether applying the plan may change something.
@@ -187,28 +109,26 @@ func (c *content) isIncomplete() bool {
 
 // assess fills in what follows from the content of a new plan.
 func (r *record) assess(policies Policies) {
-	destruction, changes := r.content.destruction(r.mayName), r.content.changesAnything()
-	r.State, r.Destructive, r.Summary = arm.PlanReady, destruction != "", r.content.count()
+	effects, changes := r.content.effects(r.mayName), r.content.changesAnything()
+	r.State, r.Summary = arm.PlanReady, r.content.count()
+	r.Destructive = slices.ContainsFunc(effects, effect.isDestructive)
 	for _, p := range policies.of(r.content.concerned...) {
-		if !p.demands(changes, destruction != "") {
-			continue
-		}
-		r.State, r.Environments = arm.PlanWaiting, append(r.Environments, p.environment.String())
-		if destruction != "" {
-			r.Reason = "it " + destruction
-		} else {
-			r.Reason = "environment " + p.environment.Name() + " requires approval of every change"
+		if p.demands(changes, r.Destructive) {
+			r.State, r.Environments = arm.PlanWaiting, append(r.Environments, p.environment.String())
+			r.Reason = reasonOf(effects, p.environment.Name())
 		}
 	}
 }
 
-// explain gives a waiting plan the reason that the caller may see, which can name more than the stored one.
-func (r *record) explain(ctx context.Context) {
+// explain gives a waiting plan the reason that the caller may see, which can name more than the stored one. It returns the effects that
+// the caller may see.
+func (r *record) explain(ctx context.Context) []effect {
 	visible := r.viewer(ctx)
-	destruction := r.content.destruction(func(id core.ID) bool { return r.mayName(id) || visible(id) })
-	if destruction != "" && r.State == arm.PlanWaiting {
-		r.Reason = "it " + destruction
+	effects := r.content.effects(func(id core.ID) bool { return r.mayName(id) || visible(id) })
+	if r.State == arm.PlanWaiting && slices.ContainsFunc(effects, effect.isDestructive) {
+		r.Reason = reasonOf(effects, "")
 	}
+	return effects
 }
 
 // count summarizes the changes of resources, and the objects that their recipes delete or replace.

@@ -58,6 +58,7 @@ func (c *content) compare(now *content) (found []difference) {
 			found = append(found, differs(r.ID, "%s would get another value of %s", nameOf(r.ID), strings.Join(names, ", ")))
 		}
 		found = append(found, r.compareObjects(c.Forecasts[key], now.Forecasts[key])...)
+		found = append(found, c.Rows[key].unplannedSuccessors(now.Rows[key])...)
 	}
 	return found
 }
@@ -227,8 +228,7 @@ func (r row) unplannedWithdrawals(planned, now arm.ResourceForecast) []differenc
 
 // taskKind returns the type of a Job or a Pod, and "" for any other object.
 func taskKind(o arm.ObjectForecast) string {
-	id, _ := core.ParseID(o.ID) // An object without an id has no type.
-	if kind := strings.ToLower(id.Type()); kind == "batch/job" || kind == "core/pod" {
+	if kind := strings.ToLower(idOf(o).Type()); kind == "batch/job" || kind == "core/pod" {
 		return kind
 	}
 	return ""

@@ -13,7 +13,7 @@ func TestConflictIsNamedInsteadOfADeletion(t *testing.T) {
 	f := arm.ResourceForecast{Effect: arm.EffectUnknown, Conflict: true, Reason: "field image: conflict with kubectl"}
 	c := &content{Rows: map[string]row{id.Key(): {ID: id, Before: hashes{}}}, Forecasts: map[string]arm.ResourceForecast{id.Key(): f}}
 
-	if got := c.destruction(func(core.ID) bool { return true }); !strings.Contains(got, "--force-conflicts") {
+	if got := reasonOf(c.effects(func(core.ID) bool { return true }), "prod"); !strings.Contains(got, "--force-conflicts") {
 		t.Errorf("the reason for an approval is %q, want it to name --force-conflicts", got)
 	}
 	if err := c.conflict(); err != nil {

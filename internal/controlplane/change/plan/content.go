@@ -38,6 +38,8 @@ type Preview struct {
 	Recipe arm.RecipeRef
 	// Destruction says why the request is destructive apart from its changes, if it is.
 	Destruction string
+	// Abandonment describes a move to empty storage that no row shows, if there is one.
+	Abandonment string
 }
 
 // Start holds the values from which a template derives newGuid() and utcNow(). They are the same in the previews and the run of
@@ -70,8 +72,9 @@ type content struct {
 	Recipe    arm.RecipeRef                   `json:"recipe,omitzero"`
 	// Created holds the times of creation of what the plan is for, in microseconds by key. It is nil in the plans of released versions.
 	Created map[string]int64 `json:"created"`
-	// Destruction is that of the [Preview], and Writers those of the [Proposal].
+	// Destruction and Abandonment are those of the [Preview], and Writers those of the [Proposal].
 	Destruction string   `json:"harm,omitempty"`
+	Abandonment string   `json:"abandonment,omitempty"`
 	Writers     []string `json:"writers,omitempty"`
 
 	// concerned lists the ids whose policies apply.
@@ -101,9 +104,13 @@ type row struct {
 	Foreign bool `json:"foreign,omitempty"`
 	// Stateless is what its driver has declared. The name in JSON is that of saved plans.
 	Stateless bool `json:"rendered,omitempty"`
+	// Successors are the resources that wait to start empty, and whose wait the change of the row ends.
+	Successors []successor `json:"successors,omitempty"`
 
 	// application is not stored, because the summary of a plan has what follows from it.
 	application core.ID
+	// endsGuard means that the row is an environment in which an empty database no longer needs approval afterwards.
+	endsGuard bool
 }
 
 func (c *content) sum(purpose string, data []byte) []byte {
@@ -180,7 +187,8 @@ func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.T
 		return nil, secrets.Error(err)
 	}
 	c.Request, c.Recipe, c.concerned, c.unfinished = c.hash(p.Parts), v.Recipe, v.Environments, secrets.Error(v.Unfinished)
-	c.Destruction, c.Writers, c.Forecasts = v.Destruction, p.Writers, map[string]arm.ResourceForecast{}
+	c.Destruction, c.Abandonment = v.Destruction, v.Abandonment
+	c.Writers, c.Forecasts = p.Writers, map[string]arm.ResourceForecast{}
 	for _, f := range v.Forecasts {
 		c.Forecasts[keyOf(f.ID)] = f
 	}
@@ -197,6 +205,9 @@ func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.T
 	}
 	if err == nil {
 		err = s.addRows(ctx, c, v)
+	}
+	if err == nil {
+		err = s.addSuccessors(ctx, c, p)
 	}
 	if err == nil {
 		err = s.addIdentities(ctx, c, p)
@@ -326,9 +337,13 @@ func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, d
 		r.After = c.hash(s.o.Provider.Fields(ctx, next))
 	}
 	r.Protects = levelOf(stored) == none && levelOf(next) != none
-	r.Abandonment = r.describeAbandonment(abandonment.MadeBy(stored, next))
+	r.endsGuard = s.endsGuard(ctx, stored, next)
+	if moves := abandonment.MadeBy(stored, next); len(moves) > 0 {
+		r.Abandonment = r.describeAbandonment(moves[0])
+	}
 
 	switch weakened := s.weakenedBy(ctx, stored, next); {
+	case drafted.Deleted && s.isUnprovisioned(ctx, stored):
 	case drafted.Deleted:
 		r.Destruction = "deletes " + nameOf(next.ID)
 	case weakened != "":
@@ -373,10 +388,14 @@ func nameOf(id core.ID) string {
 
 // objectName names an object of a recipe.
 func objectName(o arm.ObjectForecast) string {
-	if id, err := core.ParseID(o.ID); err == nil {
+	switch id := idOf(o); {
+	case id.IsZero():
+		return cmp.Or(o.ID, o.Address)
+	case id.IsResource() && strings.EqualFold(id.Plane.Type, "kubernetes"):
+		return path.Base(id.Type()) + " " + id.Name()
+	default:
 		return nameOf(id)
 	}
-	return cmp.Or(o.ID, o.Address)
 }
 
 // name names the resource of a change.

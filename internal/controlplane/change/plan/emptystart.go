@@ -27,11 +27,9 @@ func (s *Service) admitWrite(ctx context.Context, p Proposal, c admission.Pendin
 	if err != nil {
 		return Admission{}, err
 	}
-	if !guarded || abandonment.IsCache(next.ID) || !c.Undeletion.Record.IsZero() {
-		return s.Admit(ctx, p)
-	}
+	guarded = guarded && !abandonment.IsCache(next.ID) && c.Undeletion.Record.IsZero()
 
-	if !c.Left.Resource.IsZero() { // The plan ends when that data has returned to its Recipe, or is gone.
+	if guarded && !c.Left.Resource.IsZero() { // The plan ends when that data has returned to its Recipe, or is gone.
 		p.Parts["that it leaves used data"] = true
 	}
 	predict, startsEmpty := p.Preview, false
@@ -42,7 +40,7 @@ func (s *Service) admitWrite(ctx context.Context, p Proposal, c admission.Pendin
 				continue
 			}
 			leavesData := origin != nil || !c.Left.Resource.IsZero()
-			if leavesData && len(f.Abandons) == 0 && mayCreateStorage(f) {
+			if guarded && leavesData && len(f.Abandons) == 0 && mayCreateStorage(f) {
 				v.Forecasts[i].Abandons = []string{abandonment.SummarizeEmptyStart(next.ID, from.Resource)}
 			}
 			startsEmpty = slices.ContainsFunc(v.Forecasts[i].Abandons, abandonment.StartsEmpty)
@@ -50,14 +48,22 @@ func (s *Service) admitWrite(ctx context.Context, p Proposal, c admission.Pendin
 		return v, err
 	}
 
-	a, err := s.Admit(ctx, p)
-	if unapproved := core.IsCode(err, core.CodeApprovalRequired) || core.IsCode(err, core.CodePlanRejected); unapproved && startsEmpty {
-		explained := *core.AsError(err)
-		explained.Message += ". " + abandonment.HowToKeep(next, holderOf(next, from.Resource), c.Left.Entry)
-		explained.Info = append(explained.Info, core.ErrorInfo{Type: arm.InfoEmptyStart})
-		return a, &explained
+	a, refusal := s.Admit(ctx, p)
+	if !startsEmpty || !lacksApproval(refusal) {
+		return a, refusal
 	}
-	return a, err
+	holder := holderOf(next, from.Resource)
+	if err := s.markEmptyStart(ctx, planOf(refusal), holder); err != nil {
+		return a, err
+	}
+	if !guarded {
+		return a, refusal
+	}
+
+	explained := *core.AsError(refusal)
+	explained.Message += ". " + abandonment.HowToKeep(next, holder, c.Left.Entry)
+	explained.Info = append(explained.Info, core.ErrorInfo{Type: arm.InfoEmptyStart})
+	return a, &explained
 }
 
 // holderOf returns the resource whose data a write leaves: that which a connection has had, or else origin.
@@ -73,7 +79,7 @@ func holderOf(next core.Resource, origin core.ID) core.ID {
 // mayCreateStorage reports whether a run creates something that holds data, or its forecast cannot tell.
 func mayCreateStorage(f arm.ResourceForecast) bool {
 	return isIncomplete(f) || slices.ContainsFunc(f.Objects, func(o arm.ObjectForecast) bool {
-		id, _ := core.ParseID(o.ID) // An object of a module has only an address.
+		id := idOf(o)
 		c := change.Change{ID: id, Address: o.Address, Action: change.Action(o.Action)}
 		createsResource := c.Action == change.Create && strings.EqualFold(id.Plane.Type, "radius")
 		return isUnknown(o) || createsResource || len(abandonment.Created([]change.Change{c})) > 0

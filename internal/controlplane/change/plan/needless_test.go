@@ -3,11 +3,13 @@ package plan_test
 import (
 	"context"
 	"encoding/json"
+	"net/http"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -96,6 +98,43 @@ func TestRemovingTheDisruptionBudgetOfARecipeIsNotDestructive(t *testing.T) {
 	p.succeed("PUT", prod, strings.Replace(environment, "db:1", "db:unbudgeted", 1))
 }
 
+func TestDeletingARecipeThatHasProvisionedNothingIsNotDestructive(t *testing.T) {
+	request := func(recipeName string) string {
+		return `{"owner":{"cluster":"local","namespace":"shop","kind":"Recipe","name":"db","uid":"first"},
+"properties":{"environment":"` + prod + `","recipe":{"name":"` + recipeName + `"}}}`
+	}
+	for name, c := range map[string]struct {
+		recipes []string
+		waits   bool
+	}{
+		"its recipe does not exist": {recipes: []string{"missing"}},
+		"it has run":                {recipes: []string{"default"}, waits: true},
+		"it has run before":         {recipes: []string{"default", "missing"}, waits: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			open := strings.Replace(guarded, `"approval":"All"`, `"allowedNamespaces":["*"]`, 1)
+			p := startHooked(t, &hookedDriver{}, open)
+			for _, recipeName := range c.recipes {
+				p.send("PUT", extenders+"db", request(recipeName))
+			}
+			p.succeed("GET", extenders+"db", "")
+			p.succeed("PATCH", prod, `{"properties":{"approval":"Destructive"}}`)
+
+			_, err := client.New(p.URL, client.Options{}).Delete(t.Context(), core.MustParseID(extenders+"db"), version, "first")
+			if c.waits {
+				if !core.IsCode(err, core.CodeApprovalRequired) {
+					t.Errorf("got %v, want ApprovalRequired", err)
+				}
+				return
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			wait.Until(t, "the resource is gone", func() bool { return p.send("GET", extenders+"db", "").status == http.StatusNotFound })
+		})
+	}
+}
+
 func TestRefreshThatWaitsForApprovalHoldsUpNoOtherChangeOfItsEnvironment(t *testing.T) {
 	const shared = `{"properties":{"recipes":{"Applications.Core/extenders":{"kind":"bicep","source":"registry.invalid/db:1"}}}}`
 	p := startHooked(t, &hookedDriver{}, `{"properties":{"compute":{"kind":"kubernetes","namespace":"prod"}}}`)
@@ -110,7 +149,7 @@ func TestRefreshThatWaitsForApprovalHoldsUpNoOtherChangeOfItsEnvironment(t *test
 		return strings.Contains(p.succeed("POST", pack+"/getRollout", `{"resourceType":"Applications.Core/extenders"}`).raw, arm.RolloutSucceeded)
 	})
 
-	// The server makes that plan in the background, and makes it anew when the environment has changed.
+	// The server makes that plan in the background, and makes it anew when the environment's settings have changed.
 	awaitRefresh := func() {
 		wait.For(t, "only the plan of the refresh", func() error {
 			plans := p.waitingPlans()

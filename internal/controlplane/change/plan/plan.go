@@ -12,6 +12,7 @@
 //   - A request is previewed again before its plan is used, and is refused if anything differs. Its operation then checks each
 //     resource, each object of a template and each deletion once more.
 //   - A plan is used once, by its author, for its request. An approval belongs to one plan.
+//   - No empty database starts by the approval of a plan that does not say so; see [successor].
 //   - A reference gives no power over its target. An environment that uses a shared recipe pack, or connects to a resource of another,
 //     holds back their changes only for itself.
 //   - What a plan shows contains no secrets. Everything else is sealed, and compared by keyed hashes.
@@ -97,7 +98,7 @@ func New(o Options) *Service {
 		Load:     s.loadPolicies,
 		Update:   s.updatePolicies,
 	})
-	s.summaries = records.NewCache(s.table, func(r records.Record[summary]) summary { return r.Summary.ifUnattended() })
+	s.summaries = records.NewCache(s.table, func(r records.Record[summary]) summary { return r.Summary.cached() })
 	s.pending = changefeed.NewCache(o.Feed, changefeed.Source[map[string]core.ID]{
 		Concerns: func(c store.Change) bool { return c.ID.Group() != "" },
 		Load:     s.loadPending,

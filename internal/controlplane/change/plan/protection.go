@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/model/recoverywindow"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -67,6 +68,40 @@ func (s *Service) weakenedRecovery(ctx context.Context, stored, next core.Resour
 	return ""
 }
 
+// endsGuard reports whether a write turns off the approval of an environment, or its keeping of removed data.
+func (s *Service) endsGuard(ctx context.Context, stored, next core.Resource) bool {
+	if levelOf(stored) == none {
+		return false
+	}
+	fallback, _ := s.o.DefaultWindow(ctx) // A window that is unknown or invalid counts as off.
+	before, _ := recoverywindow.Read(stored.Properties, fallback)
+	after, _ := recoverywindow.Read(next.Properties, fallback)
+	return levelOf(next) == none || (before.KeepsRemovedData() && !after.KeepsRemovedData())
+}
+
+// isUnprovisioned reports whether the resource of a Recipe has never had anything that its deletion could destroy. A run records each
+// object before it creates that, and a deletion that still meets one stops, because its plan does not list it.
+func (s *Service) isUnprovisioned(ctx context.Context, r core.Resource) bool {
+	if r.Owner.Kind != "Recipe" || r.State == core.StateSucceeded || s.o.Provider.IsExternal(r) {
+		return false
+	}
+	status, err := resource.ReadStatus(r)
+	if err != nil {
+		return false
+	}
+	hadData := len(status.Data.Stores) > 0 || !status.Data.Since.IsZero()
+	takesOver := status.Existing || status.Unrecorded || status.Undelete
+	if status.IsProvisioned() || hadData || takesOver {
+		return false
+	}
+
+	outputs, err := s.o.Store.Outputs(ctx, r.ID)
+	if err != nil {
+		return false
+	}
+	return len(outputs) == 0
+}
+
 // abandonsData reports whether a recipe stops using an object that may hold data, and that only a policy keeps from being deleted.
 // Its workloads lose that data all the same.
 func abandonsData(o arm.ObjectForecast) bool {
@@ -74,7 +109,7 @@ func abandonsData(o arm.ObjectForecast) bool {
 		return false
 	}
 
-	id, _ := core.ParseID(o.ID) // An object without an id is not in Kubernetes.
+	id := idOf(o)
 	if !strings.EqualFold(id.Plane.Type, "kubernetes") {
 		return true
 	}

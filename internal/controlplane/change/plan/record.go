@@ -37,6 +37,12 @@ type summary struct {
 	// Unattended marks the plan of a pending deletion, which the server applies. Forgets means that this leaves the resource's objects.
 	Unattended bool `json:"unattended,omitempty"`
 	Forgets    bool `json:"forgets,omitempty"`
+	// StartsEmpty marks the plan of a write that would put an empty database in the place of used data. Leaves is the other resource
+	// that has the data, if there is one.
+	StartsEmpty bool    `json:"startsEmpty,omitempty"`
+	Leaves      core.ID `json:"leaves,omitzero"`
+	// Renew tells a controller that waits for a stale plan to ask again, because it was not its own request that found the difference.
+	Renew bool `json:"renew,omitempty"`
 	// Changed lists the applications and the resources that the plan changes. It is empty in the plans of released versions.
 	Changed []core.ID `json:"changed,omitempty"`
 }

@@ -20,7 +20,7 @@ func (s *Service) admitRelease(ctx context.Context, p Proposal, c admission.Pend
 	}
 
 	a, refusal := s.Admit(ctx, p)
-	if !core.IsCode(refusal, core.CodeApprovalRequired) && !core.IsCode(refusal, core.CodePlanRejected) {
+	if !lacksApproval(refusal) {
 		return a, refusal
 	}
 	if !resource.IsPendingDeletion(c.Stored) {
@@ -28,7 +28,7 @@ func (s *Service) admitRelease(ctx context.Context, p Proposal, c admission.Pend
 			return a, err
 		}
 	}
-	if err := s.markUnattended(ctx, core.AsError(refusal).Info[0].Info.(arm.Plan).Name, c.Forgets); err != nil {
+	if err := s.markUnattended(ctx, planOf(refusal), c.Forgets); err != nil {
 		return a, err
 	}
 	return a, refusal
