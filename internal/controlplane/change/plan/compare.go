@@ -49,7 +49,9 @@ func staleError(name string, found []difference, visible func(core.ID) bool, con
 // compare lists how a new preview of the same request differs from a plan, with the causes before their effects.
 func (c *content) compare(now *content) (found []difference) {
 	found = c.compareCauses(now)
-	found = append(found, compareChanges(c.Changes, now.Changes)...)
+	if isRollout := c.Recipe != (arm.RecipeRef{}); !isRollout { // The change of a rollout follows from its request and its inputs.
+		found = append(found, compareChanges(c.Changes, now.Changes)...)
+	}
 	for _, key := range unionOfKeys(c.Rows, now.Rows) {
 		r, listed := c.Rows[key]
 		if after := now.Rows[key].After; !listed {

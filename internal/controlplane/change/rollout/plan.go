@@ -2,7 +2,6 @@ package rollout
 
 import (
 	"context"
-	"maps"
 	"net/http"
 	"slices"
 
@@ -57,6 +56,9 @@ func (s API) undo(w http.ResponseWriter, r *armhttp.Request) error {
 			return p, err
 		}
 		proposal, err := s.Registrations.Propose(r.Context(), recipeSet, wire.RecipeChange{RecipeRef: q.RecipeRef})
+		if err == nil {
+			s.Registrations.DescribeUndo(r.Context(), &proposal)
+		}
 		return s.propose(r, proposal, q), err
 	}
 	return s.changeRollout(w, r, recipeSet, propose, func(changes *Service) (wire.Rollout, error) {
@@ -106,7 +108,7 @@ func (s API) propose(r *armhttp.Request, proposal registration.Proposal, body an
 	}
 }
 
-// previewRollout returns all pages of a recipe's preview as one change of its recipe set. It shows no values of parameters.
+// previewRollout returns all pages of a recipe's preview as one change of its recipe set.
 func (s API) previewRollout(ctx context.Context, proposal registration.Proposal) (v plan.Preview, _ error) {
 	previewPage := s.previewPage
 	if s.NoWorkers {
@@ -128,15 +130,13 @@ func (s API) previewRollout(ctx context.Context, proposal registration.Proposal)
 	at := "recipes." + ref.ResourceType + "." + ref.Name
 	if proposal.Empty {
 		c.Detail = "the resources return to the registered recipe " + at
-	} else if proposal.From != proposal.To {
+	}
+	if proposal.From != proposal.To {
 		c.Delta = []wire.PropertyChange{{Path: at, Kind: "Modify", Before: proposal.From, After: proposal.To}}
 	}
-	for _, name := range slices.Sorted(maps.Keys(proposal.Change.Parameters)) {
-		c.Delta = append(c.Delta, wire.PropertyChange{Path: at + ".parameters." + name, Kind: "Modify", After: proposal.Shown(name)})
-	}
-	for _, setting := range proposal.Settings {
-		setting.Path = at + "." + setting.Path
-		c.Delta = append(c.Delta, setting)
+	for _, changed := range s.withDefaults(ctx, proposal) {
+		changed.Path = at + "." + changed.Path
+		c.Delta = append(c.Delta, changed)
 	}
 
 	v, err := s.Plans.PreviewRollout(ctx, c, ref, whole)

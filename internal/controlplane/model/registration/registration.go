@@ -49,9 +49,9 @@ type Proposal struct {
 	Empty bool `json:"empty,omitempty"`
 	// From and To describe the template before and after the change. Only [Registrations.Propose] sets them.
 	From, To string `json:"-"`
-	// Settings lists the changes of locks, rules and the like, and LostProtection names a protection of data that the change removes.
-	// Only [Registrations.Propose] sets them.
-	Settings       []arm.PropertyChange `json:"-"`
+	// Delta lists the changes of parameters, locks, rules and the like, and LostProtection names a protection of data that the change
+	// removes. Only [Registrations.Propose] sets them.
+	Delta          []arm.PropertyChange `json:"-"`
 	LostProtection string               `json:"-"`
 }
 
@@ -68,14 +68,6 @@ func (p Proposal) isSecret(parameter string) bool {
 		return bytes.Equal(text, given)
 	}
 	return v != nil && (slices.Contains(p.Sealed, parameter) || slices.ContainsFunc(p.Secrets, isGiven))
-}
-
-// Shown returns the new value of a parameter, or a mark if the recipe set would seal it.
-func (p Proposal) Shown(parameter string) any {
-	if !p.isSecret(parameter) {
-		return p.Change.Parameters[parameter]
-	}
-	return redact.Mark
 }
 
 // entry is the registration of a recipe in the properties of its recipe set.
@@ -203,25 +195,6 @@ func (r entry) setOrRemove(field string, value any, set bool) {
 	}
 }
 
-// settingsTo lists how the fields that hold no parameters differ in another entry. Their paths are the names of those fields.
-func (r entry) settingsTo(next entry) (delta []arm.PropertyChange) {
-	fields := []string{"deletionPolicy", "lockedParameters", "outputs", "publicParameters", "rules", "secretParameters", "unlockedParameters"}
-	for _, field := range fields {
-		before, after := jsonvalue.Normalize(r.fields[field]), jsonvalue.Normalize(next.fields[field])
-		c := arm.PropertyChange{Path: field, Kind: "Modify", Before: before, After: after}
-		switch {
-		case reflect.DeepEqual(before, after):
-			continue
-		case before == nil:
-			c.Kind = "Create"
-		case after == nil:
-			c.Kind = "Delete"
-		}
-		delta = append(delta, c)
-	}
-	return delta
-}
-
 func (r entry) applyParameters(p Proposal) {
 	kind := ""
 	if p.Current && !p.WholeParameters {
@@ -294,11 +267,7 @@ func (c Registrations) Propose(ctx context.Context, recipeSet core.ID, change ar
 		return Proposal{}, err
 	}
 
-	before := entry
-	entry.fields = jsonvalue.Clone(entry.fields)
-	entry.apply(proposal)
-	proposal.From, proposal.To = before.template(), entry.template()
-	proposal.Settings = before.settingsTo(entry)
+	proposal.describe(entry)
 	if change.DeletionPolicy != "" {
 		proposal.LostProtection = c.provider.LostProtection(ctx, stored, w.Resource)
 	}
