@@ -80,7 +80,7 @@ func (c *content) compareCauses(now *content) (found []difference) {
 			continue
 		}
 		if read != nil && c.Inputs[text] != nil || now.unfinished == nil {
-			found = append(found, compareFields(id, c.Inputs[text], read)...)
+			found = append(found, compareFields(id, withoutNamespaces(id, c.Inputs[text]), withoutNamespaces(id, read))...)
 		}
 	}
 	for _, key := range unionOfKeys(c.Rows, now.Rows) {
@@ -92,6 +92,16 @@ func (c *content) compareCauses(now *content) (found []difference) {
 		}
 	}
 	return found
+}
+
+// withoutNamespaces returns the fields of an input without the namespaces that may use it, if it is an environment. Each new team adds
+// one, and every request is checked against the present ones anyway.
+func withoutNamespaces(id core.ID, fields hashes) hashes {
+	if core.IsEnvironment(id.Type()) {
+		fields = maps.Clone(fields)
+		delete(fields, "properties.allowedNamespaces")
+	}
+	return fields
 }
 
 // compareFields compares two states of a resource. A nil state means that it does not exist.

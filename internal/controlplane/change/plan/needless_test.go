@@ -98,6 +98,20 @@ func TestRemovingTheDisruptionBudgetOfARecipeIsNotDestructive(t *testing.T) {
 	p.succeed("PUT", prod, strings.Replace(environment, "db:1", "db:unbudgeted", 1))
 }
 
+func TestNewNamespaceLeavesOpenThePlansThatDoNotWriteTheEnvironment(t *testing.T) {
+	p := start(t, arm.ApprovalDestructive)
+	const weakening = `{"properties":{"approval":"None"}}`
+	deletion, write := p.wait("DELETE", extenders+"db", ""), p.wait("PATCH", prod, weakening)
+	p.succeed("POST", at(write, "/approve"), "")
+
+	p.succeed("PATCH", prod, `{"properties":{"allowedNamespaces":["search"]}}`)
+	p.succeed("POST", at(deletion, "/approve"), "")
+	p.succeed("POST", at(deletion, "/apply"), "")
+	if again := p.wait("PATCH", prod, weakening); again.Name == write.Name {
+		t.Error("the plan that writes the environment has outlasted a change of it")
+	}
+}
+
 func TestDeletingARecipeThatHasProvisionedNothingIsNotDestructive(t *testing.T) {
 	request := func(recipeName string) string {
 		return `{"owner":{"cluster":"local","namespace":"shop","kind":"Recipe","name":"db","uid":"first"},
