@@ -71,7 +71,8 @@ func ShowPlan(term *ui.Terminal, p arm.Plan, exitCode bool) error {
 	}, exitCode)
 }
 
-func planText(p arm.Plan) string {
+// PlanSummary returns what an approver must know of a plan: its request, its state and its effects.
+func PlanSummary(p arm.Plan) string {
 	author, decision := p.Author, ""
 	if o := p.Owner; o != nil {
 		author += fmt.Sprintf(" for %s %s/%s", o.Kind, o.Namespace, o.Name)
@@ -90,7 +91,18 @@ func planText(p arm.Plan) string {
 		"Plan", p.Name, "For", p.Kind+" of "+target, "State", p.State, "Reason", p.Reason, "Author", author,
 		"Expires", ui.FormatTime(p.ExpiresAt), "Decision", decision, "Operation", p.Operation, "Changes", p.Summary,
 	))
-	b.WriteByte('\n')
+	if len(p.Effects) > 0 {
+		b.WriteString("\nWhen it is applied, it:\n")
+	}
+	for _, text := range p.Effects {
+		ui.Layoutf(&b, "  * %s\n", ui.OneLine(text))
+	}
+	return b.String()
+}
+
+func planText(p arm.Plan) string {
+	var b strings.Builder
+	b.WriteString(PlanSummary(p) + "\n")
 	WriteChanges(&b, p.Changes, ui.GroupFromID(p.Target))
 	if len(p.Unknown) > 0 {
 		b.WriteString("\nKnown only during the run, and not bound by the plan:\n")

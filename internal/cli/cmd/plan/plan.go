@@ -3,6 +3,7 @@ package plan
 
 import (
 	"context"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -60,7 +61,7 @@ func list(f *cmdutil.Factory) *cobra.Command {
 				return !all && p.State != arm.PlanReady && p.State != arm.PlanWaiting && p.State != arm.PlanApproved
 			})
 			slices.SortFunc(plans, func(a, b arm.Plan) int { return b.CreatedAt.Compare(a.CreatedAt) })
-			t := ui.NewTable("PLAN", "KIND", "TARGET", "ENVIRONMENT", "STATE", "CHANGES", "AUTHOR").WithWide("GROUP", "CREATED", "REASON")
+			t := ui.NewTable("PLAN", "KIND", "TARGET", "ENVIRONMENT", "STATE", "CHANGES", "AUTHOR", "REASON").WithWide("GROUP", "CREATED")
 			t.Empty = "No plans found."
 			names := []string{}
 			environmentOf := cp.EnvironmentColumn(ctx)
@@ -69,8 +70,8 @@ func list(f *cmdutil.Factory) *cobra.Command {
 				if environment == "" {
 					environment = environmentOf(p.Target)
 				}
-				t.Add(p.Name, p.Kind, ui.NameAndType(p.Target), environment, p.State, p.Summary, p.Author,
-					ui.GroupFromID(p.Target), ui.FormatTime(p.CreatedAt), ui.OneLine(p.Reason))
+				t.Add(p.Name, p.Kind, ui.NameAndType(p.Target), environment, p.State, p.Summary, p.Author, ui.OneLine(p.Reason),
+					ui.GroupFromID(p.Target), ui.FormatTime(p.CreatedAt))
 				names = append(names, p.Name)
 			}
 			return f.Term.Show(ui.View{Data: ui.OrEmpty(plans), Table: t, Names: names})
@@ -179,7 +180,18 @@ func decide(f *cmdutil.Factory, approve bool) *cobra.Command {
 		use, short, past = "approve", "Approve the plan of somebody else", "approved"
 	}
 	var comment string
+	var yes bool
 	c := named(f, use, short, func(ctx context.Context, cp *cmdutil.ControlPlane, name string) error {
+		if approve && !yes && f.Term.Interactive {
+			p, err := cp.API.Plan(ctx, name)
+			if err != nil {
+				return err
+			}
+			if err := confirmApproval(f.Term, p); err != nil {
+				return err
+			}
+		}
+
 		p, err := cp.API.DecidePlan(ctx, name, approve, comment)
 		if err != nil {
 			return err
@@ -187,7 +199,20 @@ func decide(f *cmdutil.Factory, approve bool) *cobra.Command {
 		return showResult(f.Term, p, past)
 	})
 	c.Flags().StringVarP(&comment, "comment", "m", "", "comment for the plan's author")
+	if approve {
+		c.Long = "Approve the plan of somebody else. At a terminal, this first shows the plan's effects, and asks."
+		cmdutil.ConfirmFlag(c, &yes)
+	}
 	return c
+}
+
+// confirmApproval shows the effects of a plan, and asks. It does not ask about one that the server is going to refuse.
+func confirmApproval(term *ui.Terminal, p arm.Plan) error {
+	if p.State != arm.PlanWaiting || p.CannotApprove != "" {
+		return nil
+	}
+	fmt.Fprintln(term.Err, preview.PlanSummary(p))
+	return term.Confirm(false, "Approve plan "+p.Name+"?")
 }
 
 func remove(f *cmdutil.Factory) *cobra.Command {
