@@ -46,9 +46,10 @@ test('a second person approves a deletion, and its author applies it', async ({ 
   await requestDeletion('orders');
   await page.getByRole('link', { name: '1 plan waits for approval' }).click();
   await expect(page.getByRole('row', { name: /Deletion of orders/ })).toContainText('Waiting for approval');
+  await expect(page.getByRole('row', { name: /Deletion of orders/ })).toContainText(/It deletes \S+ orders/);
   await expectAccessible(page);
   await page.getByRole('link', { name: 'Deletion of orders' }).click();
-  await expect(page.getByText('This plan deletes or replaces something').first()).toBeVisible();
+  await expect(page.getByRole('list', { name: 'Effects' }).first()).toContainText(/deletes \S+ orders/);
   await expectAccessible(page);
   const address = new URL(page.url()).search;
 

@@ -60,8 +60,13 @@
     </dl>
 
     {#snippet warning()}
-      {#if plan.destructive}
-        <p class="notice error">This plan deletes or replaces something, may do so, or removes a protection.</p>
+      {#if plan.effects?.length}
+        <div class={['notice', 'effects', plan.destructive && 'error']}>
+          When it is applied, this plan:
+          <ul aria-label="Effects">
+            {#each plan.effects as text, i (i)}<li>{clip(text, 1000)}</li>{/each}
+          </ul>
+        </div>
       {/if}
     {/snippet}
     {@render warning()}
@@ -112,6 +117,9 @@
 </Loaded>
 
 <style>
+  .effects ul {
+    margin: 4px 0 0;
+  }
   .decision {
     margin-top: 12px;
   }

@@ -8,7 +8,7 @@
   import { api } from '../../shell/session.svelte.ts';
   import { groupOf } from '../catalog/ids.ts';
   import Table from '../catalog/Table.svelte';
-  import { byUrgency, readPlans, titleOf } from './plans.ts';
+  import { asSentence, byUrgency, readPlans, titleOf, WAITING } from './plans.ts';
   import PlanState from './PlanState.svelte';
 
   const plans = longPoll<PlanList>((known, options) => readPlans(api, known, options));
@@ -21,7 +21,7 @@
       columns={['Plan', 'State', 'Changes', 'Author', 'Created']}
       rows={byUrgency(value)}
       empty="There are no plans that you may see. Learn how to save one with radial plan."
-      text={(p) => [p.name, titleOf(p), groupOf(p.target), p.state, p.author]}
+      text={(p) => [p.name, titleOf(p), groupOf(p.target), p.state, p.author, p.reason ?? '']}
     >
       {#snippet children(plan)}
         <td>
@@ -30,7 +30,11 @@
         </td>
         <td><PlanState state={plan.state} /></td>
         <td>
-          {plan.summary}{#if plan.destructive}<small>Destructive</small>{/if}
+          {#if plan.state === WAITING && plan.reason}
+            {clip(asSentence(plan.reason), 500)}<small>{plan.summary}</small>
+          {:else}
+            {plan.summary}{#if plan.destructive}<small>Destructive</small>{/if}
+          {/if}
         </td>
         <td>{clip(plan.author)}</td>
         <td><Time value={plan.createdAt} /></td>

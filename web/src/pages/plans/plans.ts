@@ -22,6 +22,11 @@ export function titleOf({ kind, target }: Plan): string {
   return `${kind} ${['Deployment', 'Stack'].includes(kind) ? '' : kind === 'Rollout' ? 'in ' : 'of '}${nameOf(target)}`;
 }
 
+/** Returns the reason of a plan as a sentence. */
+export function asSentence(reason: string): string {
+  return `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;
+}
+
 const changeTypes = new Map([
   ['NoChange', 'noChange'],
   ['Ignore', 'noChange'],
