@@ -104,6 +104,8 @@ type row struct {
 	Foreign bool `json:"foreign,omitempty"`
 	// Stateless is what its driver has declared. The name in JSON is that of saved plans.
 	Stateless bool `json:"rendered,omitempty"`
+	// Unprovisioned means that the resource exists, but has as little to lose as a new one; see [Service.isUnprovisioned].
+	Unprovisioned bool `json:"unprovisioned,omitempty"`
 	// Successors are the resources that wait to start empty, and whose wait the change of the row ends.
 	Successors []successor `json:"successors,omitempty"`
 
@@ -337,13 +339,14 @@ func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, d
 		r.After = c.hash(s.o.Provider.Fields(ctx, next))
 	}
 	r.Protects = levelOf(stored) == none && levelOf(next) != none
+	r.Unprovisioned = s.isUnprovisioned(ctx, stored)
 	r.endsGuard = s.endsGuard(ctx, stored, next)
 	if moves := abandonment.MadeBy(stored, next); len(moves) > 0 {
 		r.Abandonment = r.describeAbandonment(moves[0])
 	}
 
 	switch weakened := s.weakenedBy(ctx, stored, next); {
-	case drafted.Deleted && s.isUnprovisioned(ctx, stored):
+	case drafted.Deleted && r.Unprovisioned:
 	case drafted.Deleted:
 		r.Destruction = "deletes " + nameOf(next.ID)
 	case weakened != "":

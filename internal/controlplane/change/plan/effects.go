@@ -226,7 +226,10 @@ func (r row) deletionEffect(f arm.ResourceForecast) effect {
 	return e
 }
 
-// runEffects returns the effects of a run of the resource's recipe. What cannot be predicted counts if the resource exists.
+// isNew reports whether the resource has no objects yet.
+func (r row) isNew() bool { return r.Before == nil || r.Unprovisioned }
+
+// runEffects returns the effects of a run of the resource's recipe. What cannot be predicted counts unless the resource is new.
 func (r row) runEffects(f arm.ResourceForecast) (all []effect) {
 	for _, move := range f.Abandons {
 		all = append(all, effect{abandonedData, r.ID, r.describeAbandonment(move)})
@@ -239,7 +242,7 @@ func (r row) runEffects(f arm.ResourceForecast) (all []effect) {
 	if len(f.Withdrawn) > 0 {
 		all = append(all, effect{withdrawal, r.ID, r.describeWithdrawal(f.Withdrawn)})
 	}
-	if r.Before == nil || r.Stateless {
+	if r.isNew() || r.Stateless {
 		return all
 	}
 
@@ -273,7 +276,7 @@ func (r row) objectEffect(o arm.ObjectForecast, f arm.ResourceForecast) (severit
 		return r.removalEffect(o, f)
 	case abandonsData(o):
 		return retainedData, fmt.Sprintf("stops using %s of %s, and leaves its content behind", object, owner)
-	case isUnknown(o) && r.Before != nil:
+	case isUnknown(o) && !r.isNew():
 		return possibleLoss, fmt.Sprintf("may delete or replace %s of %s", object, owner)
 	case restartsPods(o) && o.Reason != "" && o.Reason != change.PodsRestart:
 		return restart, fmt.Sprintf("restarts %s (%s)", owner, o.Reason)

@@ -134,6 +134,9 @@ func TestDeletingARecipeThatHasProvisionedNothingIsNotDestructive(t *testing.T) 
 			p.succeed("GET", extenders+"db", "")
 			p.succeed("PATCH", prod, `{"properties":{"approval":"Destructive"}}`)
 
+			if r := p.send("PUT", extenders+"db", request("unknown")); (r.err.Code == string(core.CodeApprovalRequired)) != c.waits {
+				t.Errorf("a write that cannot be previewed got %+v, want it to wait: %t", r.err, c.waits)
+			}
 			_, err := client.New(p.URL, client.Options{}).Delete(t.Context(), core.MustParseID(extenders+"db"), version, "first")
 			if c.waits {
 				if !core.IsCode(err, core.CodeApprovalRequired) {

@@ -79,7 +79,7 @@ func (s *Service) endsGuard(ctx context.Context, stored, next core.Resource) boo
 	return levelOf(next) == none || (before.KeepsRemovedData() && !after.KeepsRemovedData())
 }
 
-// isUnprovisioned reports whether the resource of a Recipe has never had anything that its deletion could destroy. A run records each
+// isUnprovisioned reports whether the resource of a Recipe has never had anything that a change could destroy. A run records each
 // object before it creates that, and a deletion that still meets one stops, because its plan does not list it.
 func (s *Service) isUnprovisioned(ctx context.Context, r core.Resource) bool {
 	if r.Owner.Kind != "Recipe" || r.State == core.StateSucceeded || s.o.Provider.IsExternal(r) {
