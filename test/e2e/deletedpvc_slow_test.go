@@ -8,15 +8,22 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tofutest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestARunAsksTheClusterForItsVolume(t *testing.T) {
+	if _, err := proctest.FindProgram("opentofu/bin/tofu"); err == nil {
+		t.Setenv("RADIAL_TERRAFORM_PROGRAM", tofutest.Program(t))
+		t.Setenv("RADIAL_TERRAFORM_MIRROR", tofutest.Mirror(t))
+	}
 	i := newInstallation(t)
 	for name, test := range map[string]func(site){
 		"server": site.testRunAfterDeletedServer, "rollback": site.testRollbackAfterDeleteAll, "repair": site.testRepairAfterDeletedServer,
 		"in-use": site.testRunOnDeletedPVC, "twice": site.testRunAfterTwoLosses, "purged": site.testRunAfterPurge,
 		"stack": site.testStackAfterDeletedPVC, "orphaned": site.testServerWithoutItsPVCs, "operator": site.testRunAfterDeletedCluster,
+		"collected": site.testRunWhileKubernetesDeletesThePVC, "module": site.testModuleAfterDeletedPVC,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -88,6 +95,30 @@ func (s site) testRunAfterDeletedServer() {
 	s.awaitEvent("db has its data again")
 	s.moves(0)
 	s.entries(0)
+}
+
+// testRunWhileKubernetesDeletesThePVC has a StatefulSet as 0.7.0 made them, and does not wait for the garbage collector.
+func (s site) testRunWhileKubernetesDeletesThePVC() {
+	s.request("db", caches, "", "Ready")
+	data, set := s.write(1, "first"), strings.TrimSpace(s.kubectl("get", "statefulsets", "-o", "name"))
+	s.kubectl("patch", set, "-p", `{"spec": {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete", "whenScaled": "Delete"}}}`)
+	s.kubectl("wait", "pvc", "--all", "--for=jsonpath={.metadata.ownerReferences[0].kind}=StatefulSet")
+
+	s.kubectl("delete", set, "--wait=false")
+	s.i.mustRun(s.T, "resource", "reconcile", "db", "-e", s.name)
+	s.wantData(1, data)
+	s.awaitEvent("db has its data again")
+}
+
+func (s site) testModuleAfterDeletedPVC() {
+	tofutest.Program(s)
+	s.register("module")
+	s.create(extenders)
+	data := s.write(1, "first")
+	s.loseClaims(1)
+
+	s.radial("resource", "reconcile", "db")
+	s.wantData(1, data)
 }
 
 func (s site) testRollbackAfterDeleteAll() {
