@@ -166,8 +166,8 @@ func TestMemberMendsADeletedPVCWithOneCommandThatOutlastsAKill(t *testing.T) {
 	d.awaitReport("", "0")
 	d.run("wait recipe/db -n shop --kubeconfig ann --context ann")
 	ready := d.asAnn("get sts " + d.set + " -o jsonpath={.status.readyReplicas},{.spec.persistentVolumeClaimRetentionPolicy.whenScaled}")
-	if got := d.data(); got != data || ready != "2,Delete" {
-		t.Errorf("the volumes or the password have changed: %t; the StatefulSet has %s, want 2,Delete", got != data, ready)
+	if got := d.data(); got != data || ready != "2,Retain" {
+		t.Errorf("the volumes or the password have changed: %t; the StatefulSet has %s, want 2,Retain", got != data, ready)
 	}
 	var moves []arm.Abandonment
 	if err := json.Unmarshal([]byte(d.run("recovery abandoned -o json")), &moves); err != nil {

@@ -290,7 +290,7 @@ func (s site) testUndeletionEndsTheWait() {
 	data := s.write(1, "first")
 	_, claim := s.backUp()
 	s.kubectl("delete", "statefulsets", "--all")
-	s.entries(1)
+	s.loseClaims(1)
 	s.restore(claim)
 
 	s.kubectl("patch", "recipe", "db", "--type=merge", "-p", `{"spec": {"parameters": {"size": "M"}}}`)
