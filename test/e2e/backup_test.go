@@ -360,7 +360,8 @@ func (b backupTest) testDeletedPod(t *testing.T) {
 		})
 		kubectl("patch", "pod", pod, "--subresource=status", "--type=merge", "-p", fmt.Sprintf(
 			`{"status": {"phase": %q, "containerStatuses": [{"name": "restore", "state": {"terminated": %s}}]}}`, c.phase, c.state))
-		kubectl("patch", "pod", pod, "--type=merge", "-p", `{"metadata": {"finalizers": null}}`)
+		// The Job's own finalizer must stay, or its controller may miss the end of the pod and start another.
+		kubectl("patch", "pod", pod, "-p", `{"metadata": {"$deleteFromPrimitiveList/finalizers": ["example.test/grace"]}}`)
 
 		a := wait.Receive(t, "the restore ends", ended)
 		if (a.code == 0) != (c.phase == "Succeeded") || !strings.Contains(a.err+a.out, c.want) {
