@@ -16,6 +16,21 @@
         [Roll out the new bundled recipes](reference/data-services.md#new-versions-of-a-recipe) in every environment. Until then, scaling a
         bundled server to zero or deleting its StatefulSet lets Kubernetes delete its PVCs. The rollout restarts no server, wakes no
         stopped one and needs no approval. `radial doctor` names the databases that are still at risk.
+    - topic: data
+      text: >-
+        With `--keep-data`, deleting a PVC no longer resets a database at its next run, because the kept volume returns. Purge that too.
+        A recovery window that ends during an outage is now extended in every environment.
+    - topic: data
+      text: >-
+        A disruption budget that its recipe no longer has is deleted, also under `Retain`.
+    - topic: scripts
+      text: >-
+        `radial recovery undelete` needs `--volume` where a PVC has several kept volumes. At a terminal, `radial plan approve` asks unless
+        you pass `--yes`. The table of `radial plan list` always has the column `REASON`.
+    - topic: scripts
+      text: >-
+        `radial doctor` and `why` exit with 1 for a database whose StatefulSet has been deleted, and `why` also for a stopped one without
+        its PVC. `doctor --strict` fails for that too, and for pods that both Radial's disruption budget and another select.
     - topic: scripts
       text: >-
         An undo of a rollout after which a resource is not ready ends as `UndoFailed`, where it was `Undone` with `failures`. An undo also
