@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -15,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -163,6 +165,39 @@ func TestOnlyTheRecipesNumberOfReplicasDeletesClaims(t *testing.T) {
 	b.scaleSet(0)
 	b.apply(annotatedDatabase(1))
 	b.awaitClaims(false, "data-db-0", "data-db-2", "data-db-3")
+}
+
+func TestReplicasThatMayHoldTheOnlyCopyAreNotRemoved(t *testing.T) {
+	b := newFixture(t, Options{})
+	b.apply(annotatedDatabase(2))
+	claims := b.client.CoreV1().PersistentVolumeClaims(b.namespace)
+	replica, err := claims.Get(t.Context(), "data-db-1", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantRefusal := func(cause string) {
+		t.Helper()
+		_, err := b.target.Preview(t.Context(), annotatedDatabase(1))
+		wantError(t, err, core.CodeDeletionRefused, "data-db-1 may hold the only copy", cause)
+		_, err = b.target.Apply(t.Context(), annotatedDatabase(1))
+		wantError(t, err, core.CodeDeletionRefused, "data-db-1 may hold the only copy", cause)
+	}
+
+	b.scaleSet(0)
+	if err := claims.Delete(t.Context(), "data-db-0", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	b.awaitClaims(false, "data-db-1")
+	wantRefusal("has been deleted")
+
+	wait.Until(t, "a later second", func() bool { return time.Since(replica.CreationTimestamp.Time) > time.Second })
+	b.scaleSet(1)
+	b.scaleSet(0)
+	wantRefusal("is newer")
+
+	b.scaleSet(2)
+	b.apply(annotatedDatabase(1))
+	b.awaitClaims(false, "data-db-0")
 }
 
 func TestNewRetentionReachesAStoppedStatefulSetWithoutStartingIt(t *testing.T) {

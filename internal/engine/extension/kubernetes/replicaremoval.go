@@ -3,12 +3,15 @@ package kubernetes
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 )
 
@@ -18,25 +21,71 @@ import (
 
 // markRemovedClaims annotates the claims that the update of a StatefulSet deletes.
 func (t *Target) markRemovedClaims(ctx context.Context, a objectHandle, live, next *unstructured.Unstructured) error {
-	names := dataloss.RemovedClaims(t.c.ref(live, a.owner).ID, live.Object, next.Object)
-	if len(names) == 0 {
-		return nil
-	}
-	if err := t.checkOwnership(ctx, a, live, a.owner); err != nil {
+	removed, err := t.removedClaims(ctx, a, live, next)
+	if err != nil {
 		return err
 	}
-
-	claims, err := t.listClaims(ctx, live)
-	if err != nil {
-		return t.c.apiError(ctx, err, "list the PVCs of", a.description)
-	}
-	for _, claim := range claims {
-		if !slices.Contains(names, claim.Name) {
-			continue
-		}
+	for _, claim := range removed {
 		if err := t.setRemovalMark(ctx, a, claim, claim.UID); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// removedClaims returns the claims that the update of a StatefulSet deletes. It refuses the update if they may hold the only copy.
+func (t *Target) removedClaims(ctx context.Context, a objectHandle, live, next *unstructured.Unstructured) ([]setClaim, error) {
+	names := dataloss.RemovedClaims(t.c.ref(live, a.owner).ID, live.Object, next.Object)
+	if len(names) == 0 {
+		return nil, nil
+	}
+	if err := t.checkOwnership(ctx, a, live, a.owner); err != nil {
+		return nil, err
+	}
+	claims, err := t.listClaims(ctx, live)
+	if err != nil {
+		return nil, t.c.apiError(ctx, err, "list the PVCs of", a.description)
+	}
+
+	removed := slices.DeleteFunc(slices.Clone(claims), func(c setClaim) bool { return !slices.Contains(names, c.Name) })
+	for _, claim := range removed {
+		if err := t.checkFirstReplica(ctx, a, live, claims, claim); err != nil {
+			return nil, err
+		}
+	}
+	return removed, nil
+}
+
+// checkFirstReplica refuses to delete the claim of a replica if that of the first one has gone, or was replaced by an empty one which its
+// pod may not have filled yet.
+func (t *Target) checkFirstReplica(
+	ctx context.Context, a objectHandle, set *unstructured.Unstructured, claims []setClaim, removed setClaim,
+) error {
+	ordinal, _, _ := unstructured.NestedInt64(set.Object, "spec", "ordinals", "start")
+	pod := fmt.Sprint(set.GetName(), "-", ordinal)
+	first := removed.template + "-" + pod
+	refuse := func(cause string) error {
+		return core.Errorf(core.CodeDeletionRefused, "PVC %s may hold the only copy of the data, because PVC %s %s: undelete that PVC if "+
+			"`radial recovery list` has it, or run the server with its present replicas until pod %s is ready, and then lower them",
+			removed.Name, first, cause, pod)
+	}
+
+	i := slices.IndexFunc(claims, func(c setClaim) bool { return c.Name == first })
+	if i < 0 {
+		return refuse("has been deleted")
+	}
+	isNewer := removed.CreationTimestamp.Before(&claims[i].CreationTimestamp)
+	if !isNewer || claims[i].Annotations[radapp.AnnotationRecovered] != "" {
+		return nil
+	}
+
+	live, err := t.coreClient("pods", set).Get(ctx, pod, metav1.GetOptions{})
+	if err != nil && !isNotFound(err) {
+		return t.c.apiError(ctx, err, "read the first pod of", a.description)
+	}
+	isReady := func(c map[string]any) bool { return c["type"] == "Ready" && c["status"] == "True" }
+	if isNotFound(err) || !slices.ContainsFunc(objectsAt(live.Object, "status", "conditions"), isReady) {
+		return refuse("is newer and its pod is not ready")
 	}
 	return nil
 }

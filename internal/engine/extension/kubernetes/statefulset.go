@@ -48,6 +48,9 @@ func (t *Target) previewUpdate(
 	if err := t.checkLimits(ctx, a, preview, live); err != nil {
 		return nil, "", err
 	}
+	if _, err := t.removedClaims(ctx, a, live, preview); err != nil {
+		return nil, "", err
+	}
 	return sizes.writtenInto(preview), w.note(), t.checkResize(ctx, a, live, sizes)
 }
 
