@@ -105,6 +105,15 @@ func (s site) removeReplicas(data map[string]string) {
 	s.i.mustRun(s.T, fewer...)
 	delete(data, "data-"+filepath.Base(s.server())+"-2")
 	s.wantData(2, data)
+	replica := s.entries(1)[0].Name
+
+	if said := s.create(caches, "--set", "recipe.parameters.replicas=3"); strings.Contains(said, "empty volumes") {
+		s.Errorf("a new replica is reported as a loss of data: %s", said)
+	}
+	s.i.mustRun(s.T, "recovery", "purge", replica, "--yes")
+	s.entries(0)
+	s.i.mustRun(s.T, fewer...)
+	s.wantData(2, data)
 	s.entries(1)
 	s.purgeAll()
 }

@@ -11,6 +11,8 @@ func (r *Record) HoldsBackups(v Volume) bool { return r.IsBackupClaim(r.ClaimOf(
 
 // IsBackupClaim is [Record.HoldsBackups] for a claim.
 func (r *Record) IsBackupClaim(c Claim) bool {
-	isBackupOf := func(s StatefulSet) bool { return s.NamespaceID == c.NamespaceID && product.Backup.NameFor(s.Name) == c.Name }
+	isBackupOf := func(s StatefulSet) bool {
+		return s.NamespaceID == c.NamespaceID && product.Backup.NameFor(s.Name) == c.Name
+	}
 	return c.Set == "" && !c.Mounted && slices.ContainsFunc(r.Sets, isBackupOf)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undelete"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/window"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 )
 
 // notice says which data a successful run has started with, if nobody has chosen that. unused lists the entries whose claims it
@@ -40,6 +41,16 @@ func (r *run) notice(unused []window.Lifetime) string {
 		return fmt.Sprintf("%s has taken over existing PVCs. Its other data %s", name, window.Advice(unused...))
 	}
 	return fmt.Sprintf("%s has new, empty volumes. Its earlier data %s", name, window.Advice(unused...))
+}
+
+// withoutCopies leaves out the volumes of a record that were those of replicas which copy their primary.
+func (r *run) withoutCopies(from *record.Record, volumes []record.Volume) []record.Volume {
+	return slices.DeleteFunc(slices.Clone(volumes), func(v record.Volume) bool {
+		set := from.SetOf(v.ClaimRef())
+		return set != nil && from.IsReplica(v) && slices.ContainsFunc(r.data.Survey.Workloads, func(w cluster.Object) bool {
+			return w.Ref == set.Ref && dataloss.DeclaredReplicas(w.Object) > 0
+		})
+	})
 }
 
 // undeletedUnasked returns the entry that this run, or an attempt that has not succeeded, has brought back, or "".

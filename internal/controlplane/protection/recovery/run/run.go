@@ -282,7 +282,7 @@ func (r *run) reportLosses(ctx context.Context, current *record.Record) (replace
 			continue
 		}
 		entry := window.LifetimeOf(lost, window.PurgeTime(lost, settings))
-		if current != nil && undelete.NamedEntry(r.job) == "" && current.Replaces(earlier, lost) {
+		if current != nil && undelete.NamedEntry(r.job) == "" && current.Replaces(earlier, r.withoutCopies(earlier, lost)) {
 			replaced = append(replaced, entry)
 		} else if earlier.Resource.Is(r.data.Resource) {
 			r.job.Log(fmt.Sprintf("the data of %s %s", record.ClaimNames(lost), window.Advice(entry)))
