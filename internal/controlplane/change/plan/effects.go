@@ -165,8 +165,12 @@ func textsOf(effects []effect) (texts []string) {
 // effect returns the effect of a change that a request makes by itself, if it has one.
 func (e entry) effect() (effect, bool) {
 	changesPods := func(c arm.PropertyChange) bool { return strings.Contains(c.Path, podTemplatePath) }
+	object, _ := core.ParseID(e.ResourceID) // Only an undeletion names its objects by such ids.
 	switch action := e.action(); {
 	case action == change.Delete && e.Spent:
+	case action == change.Delete && dataloss.KindOf(object, "") == dataloss.Claim && e.Undo == nil:
+		return effect{deletedData, e.Resource, "replaces PVC " + object.Name() + " with the recovered one, and moves its present data " +
+			"into the recovery window"}, true
 	case action == change.Delete && e.Undo != nil:
 		return effect{severityOf(*e.Undo), e.Resource, "deletes the data in " + e.name() + describeUndo(*e.Undo)}, true
 	case action == change.Delete:

@@ -125,3 +125,13 @@ func TestOnlyASuccessorThatItDoesNotNameMakesAPlanStale(t *testing.T) {
 		t.Errorf("a successor that no longer waits makes the differences %v, want none", found)
 	}
 }
+
+func TestAnUndeletionSaysWhatBecomesOfThePresentData(t *testing.T) {
+	claim := core.KubernetesID("local", "shop", "", "PersistentVolumeClaim", "data-pg-0")
+	plan := &content{Changes: []entry{{WhatIfChange: arm.WhatIfChange{ResourceID: claim.String(), ChangeType: "Delete"}}}}
+
+	want := []string{"replaces PVC data-pg-0 with the recovered one, and moves its present data into the recovery window"}
+	if got := textsOf(plan.effects(nil)); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
