@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
@@ -34,6 +35,8 @@ func (f *fixture) checkSafeguards(pods []corev1.PodTemplateSpec, tolerated ...sa
 	safeguardtest.Check(f, all, tolerated...)
 }
 
+var retainsClaims = &appsv1.StatefulSetPersistentVolumeClaimRetentionPolicy{WhenDeleted: "Retain", WhenScaled: "Retain"}
+
 func TestUpgradeRestartsNoServerAndMeetsTheDeploymentSafeguards(t *testing.T) {
 	t.Parallel()
 	for dir, c := range serverCases {
@@ -52,7 +55,8 @@ func TestUpgradeRestartsNoServerAndMeetsTheDeploymentSafeguards(t *testing.T) {
 				before := f.deployServer(dir, in).set
 				f.path = current
 				after := f.deployServer(dir, in).set
-				if diff := cmp.Diff(before.Spec, after.Spec); diff != "" || after.UID != before.UID || after.Generation != before.Generation {
+				before.Spec.PersistentVolumeClaimRetentionPolicy = retainsClaims // No pod depends on it.
+				if diff := cmp.Diff(before.Spec, after.Spec); diff != "" || after.UID != before.UID || after.Generation != before.Generation+1 {
 					f.Errorf("the upgrade has changed or replaced the StatefulSet:\n%s", diff)
 				}
 				if got := f.podsBehind(after.Spec.ServiceName); got != c.replicas {

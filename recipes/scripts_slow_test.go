@@ -78,8 +78,9 @@ func TestANewDigestDestroysAndRestartsNothingOfAReleasedServer(t *testing.T) {
 	}
 
 	after := f.deployServer("redis", in)
-	if after.password != before.password || after.set.Generation != before.set.Generation {
-		t.Error("the server has another password or another spec")
+	before.set.Spec.PersistentVolumeClaimRetentionPolicy = retainsClaims
+	if diff := cmp.Diff(before.set.Spec, after.set.Spec); diff != "" || after.password != before.password {
+		t.Errorf("the server has another password or another spec:\n%s", diff)
 	}
 	for name, now := range f.objectVersions() {
 		if earlier := objects[name]; earlier == nil || earlier[0] != now[0] {
