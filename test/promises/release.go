@@ -31,7 +31,7 @@ var remedies = []struct {
 	advice *regexp.Regexp
 	follow func(r *run, o *owner) bool
 }{
-	{regexp.MustCompile(`is scaled down .*(revert the change|take the change back)`), (*run).keepReplicas},
+	{regexp.MustCompile(`(is scaled down|fewer replicas).*(revert the change|take the change back)`), (*run).keepReplicas},
 	{regexp.MustCompile(`DeletionRefused|Retain|retained`), (*run).detach},
 	{regexp.MustCompile(adviceToDetach), (*run).detachUsed},
 	{regexp.MustCompile(`make a new plan`), (*run).replan},
