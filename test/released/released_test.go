@@ -105,6 +105,10 @@ func run(t *testing.T, env []string, program string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
+	if slices.Contains(args, "--server") { // The developer's own file may have a current environment for the same port.
+		env = append(slices.Clone(env), "RADIAL_CONTEXTS="+filepath.Join(t.TempDir(), "contexts.yaml"))
+	}
+
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env, cmd.Stderr = environment(env...), &stderr
