@@ -158,8 +158,8 @@ func disturbances() map[string][]disturbance {
 		"configmap old-a":       {{"old-a of", deleteMap("old-a"), false}},
 		"configmap fresh-fixed": {{"fresh", createMap("fresh-fixed"), true}},
 		"configmap fresh-a":     {{"fresh", createMap("fresh-a"), true}},
-		"environment": {{"environments default has changed in properties.allowedNamespaces", func(w *planned) {
-			w.must(200, "PATCH", environments+"default"+ucp, `{"properties":{"allowedNamespaces":["more"]}}`)
+		"environment": {{"environments default has changed in properties.drift", func(w *planned) {
+			w.must(200, "PATCH", environments+"default"+ucp, `{"properties":{"drift":{"mode":"off"}}}`)
 			w.settle()
 		}, false}},
 	}
