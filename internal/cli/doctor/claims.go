@@ -27,9 +27,7 @@ func (e *examination) checkClaims(ctx context.Context) error {
 	}
 	if apierrors.IsForbidden(err) {
 		// A skipped check fails --strict, which must keep passing with the permissions that earlier releases needed.
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		e.report.Notes = append(e.report.Notes, "deleted PVCs may go unnoticed, because you may not read PVCs, pods or their owners")
+		e.note("deleted PVCs may go unnoticed, because you may not read PVCs, pods or their owners")
 		return nil
 	}
 	return err
