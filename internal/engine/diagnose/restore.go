@@ -18,7 +18,7 @@ import (
 )
 
 // This file explains the clients that use a Recipe without a connection, through its Secret or its named Service. The controller does not
-// hold them, so no condition of theirs says that their database waits for a restore.
+// hold them, so their conditions do not say that the database waits for a restore.
 
 // recipeObject is a Recipe with the id by which it was read.
 type recipeObject struct {
