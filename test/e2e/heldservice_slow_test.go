@@ -4,9 +4,11 @@ package e2e
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
@@ -60,6 +62,18 @@ func (s lossSite) awaitOpen(service string) {
 	s.radial("drift", "check", "postgreSqlDatabases", "db", "--exit-code")
 }
 
+// awaitPruned waits for the end of the operation that deletes a replaced Service. It begins only when the Recipe is Ready again.
+func (s lossSite) awaitPruned(service string) {
+	s.Helper()
+	wait.Until(s, "Service "+service+" is deleted", func() bool {
+		return s.kubectl("get", "service", service, "--ignore-not-found", "-o", "name") == ""
+	})
+	wait.Until(s, "no operation runs", func() bool {
+		operations := decode[[]arm.Operation](s.T, s.radial("operation", "list", "-o", "json"))
+		return !slices.ContainsFunc(operations, func(op arm.Operation) bool { return op.EndTime == nil })
+	})
+}
+
 func (s lossSite) nameServiceDuringHold() {
 	s.backUp(inBucket + ", serviceName: old-db")
 	s.loseDisk()
@@ -70,6 +84,7 @@ func (s lossSite) nameServiceDuringHold() {
 	s.request(inBucket + ", serviceName: wiki-db")
 	s.awaitReady("recipe/db")
 	s.wantClosed("wiki-db")
+	s.awaitPruned("old-db")
 	s.radial("drift", "check", "postgreSqlDatabases", "db", "--exit-code")
 	s.request(inBucket + ", serviceName: wiki-db, backupKeep: 3")
 	s.awaitReady("recipe/db")
