@@ -324,7 +324,7 @@ func TestTypeHasThePropertiesOfComposedSchemas(t *testing.T) {
 		"type":"object","properties":{"size":{"type":"string"}},"allOf":[{"$ref":"#/$defs/login"}],
 		"$defs":{"login":{"type":"object","required":["password"],
 			"properties":{"password":{"type":"string","x-radius-sensitive":true}}}}}}}}}}`
-	if err := c.PutManifest(t.Context(), "My.Company", json.RawMessage(manifest), false); err != nil {
+	if _, err := c.PutManifest(t.Context(), "My.Company", json.RawMessage(manifest), false); err != nil {
 		t.Fatal(err)
 	}
 	typ, err := c.Type(t.Context(), "My.Company/vaults")

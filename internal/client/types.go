@@ -111,25 +111,30 @@ func isPreferredVersion(a, b string) bool {
 	return a > b
 }
 
-// PutManifest atomically replaces the types of a namespace with those in the manifest. If force is set, schemas
-// are replaced even if stored resources violate them.
-func (c *Client) PutManifest(ctx context.Context, namespace string, manifest json.RawMessage, force bool) error {
+// PutManifest atomically replaces the types of a namespace with those in the manifest, and returns the server's warnings. If force is
+// set, schemas and default versions are replaced whatever that does to stored resources.
+func (c *Client) PutManifest(ctx context.Context, namespace string, manifest json.RawMessage, force bool) ([]string, error) {
 	return c.sendManifest(ctx, http.MethodPut, namespace, manifest, force)
 }
 
 // MergeManifest is like [Client.PutManifest], but preserves the types and API versions that the manifest does not have.
 // An older server fails with MethodNotAllowed.
-func (c *Client) MergeManifest(ctx context.Context, namespace string, manifest json.RawMessage, force bool) error {
+func (c *Client) MergeManifest(ctx context.Context, namespace string, manifest json.RawMessage, force bool) ([]string, error) {
 	return c.sendManifest(ctx, http.MethodPatch, namespace, manifest, force)
 }
 
-func (c *Client) sendManifest(ctx context.Context, method, namespace string, manifest json.RawMessage, force bool) error {
+func (c *Client) sendManifest(ctx context.Context, method, namespace string, manifest json.RawMessage, force bool) ([]string, error) {
 	query := versionQuery(apiVersionUCP)
 	if force {
 		query.Set("force", "true")
 	}
-	_, err := c.call(ctx, method, registrationsPath+namespace+"/manifest", query, nil, manifest)
-	return err
+	a, err := c.call(ctx, method, registrationsPath+namespace+"/manifest", query, nil, manifest)
+	if err != nil {
+		return nil, err
+	}
+	var answer struct{ Warnings []string }
+	err = a.decode("the registration of namespace "+namespace, &answer)
+	return answer.Warnings, err
 }
 
 const registrationsPath = "/planes/radius/local/providers/System.Resources/resourceProviders/"

@@ -81,6 +81,7 @@ func init() {
 			p.Arg = "helm"
 			return planRegister(p)
 		}},
+		{name: "change-type", scope: ofItem, weight: 1, rough: true, exclusive: true, plan: planTypeChange, do: (*run).changeType},
 		{name: "cascade", scope: ofSite, weight: 12, args: []string{"env", "group"}, plan: planCascade, do: (*run).cascade},
 
 		{name: "hand", scope: ofItem, weight: 16, args: handworkNames(), plan: planHandwork, do: (*run).byHand},

@@ -27,6 +27,7 @@ func (d developerMode) populateSeventh() (payroll string) {
 	d.radial("env", "update", "people", "--approval", "Destructive")
 	d.radial("team", "create", "payroll", "-e", "people", "--member", "group:payroll")
 	d.radial("role", "assign", "group:architects", "GraphReader")
+	d.radial("resource-type", "create", "-f", "testdata/versioned-type.yaml")
 	d.kubectl("apply", "-n", "payroll", "-f", "testdata/payroll.yaml", "-f", "testdata/payroll-waiting.yaml")
 	payroll = d.payroll()
 
@@ -54,6 +55,7 @@ func (d developerMode) payroll() string {
 func storedSeventh(t *testing.T, client version, url string) map[string]string {
 	return show(t, client, url, map[string]string{
 		"env show people": `"cost": "people"`, "recipe list -e people": "builtin:valkey@", "role list": "GraphReader",
+		"resource-type show Example.Versions/ledgers": `"defaultApiVersion": "2027-03-01"`,
 	})
 }
 

@@ -57,7 +57,7 @@ func WithRegistration(f *cmdutil.Factory, c *cobra.Command) *cobra.Command {
 		return register(ctx, cp, m, args, force)
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "manifest file, or - for standard input")
-	c.Flags().BoolVar(&force, "force", false, "replace schemas even if existing resources do not conform to them")
+	c.Flags().BoolVar(&force, "force", false, "replace schemas and default versions even if existing resources would fail or change")
 	cmdutil.RequireFlags(c, "file")
 	return c
 }
@@ -86,9 +86,10 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, m *manifest.Manifes
 	} else if !slices.ContainsFunc(known, func(name string) bool { return m.Types[name] == nil }) {
 		send = cp.API.PutManifest
 	}
+	var warnings []string
 	raw, err := manifest.Encode(m)
 	if err == nil {
-		err = send(ctx, m.Namespace, raw, force)
+		warnings, err = send(ctx, m.Namespace, raw, force)
 	}
 	if core.IsCode(err, core.CodeMethodNotAllowed) {
 		err = registerEach(ctx, cp, m, types, force)
@@ -101,6 +102,9 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, m *manifest.Manifes
 		names = append(names, m.Namespace+"/"+name)
 	}
 	warnOfReplacements(ctx, cp, m.Namespace, names)
+	for _, warning := range warnings {
+		cp.Term.PrintLine(ui.Printable("Warning: " + warning + "."))
+	}
 	return cp.Term.ShowResult(map[string]any{"registered": names}, "Registered: %s.", strings.Join(names, ", "))
 }
 

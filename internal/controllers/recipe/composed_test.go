@@ -21,7 +21,7 @@ func TestComposedPropertyIsSealedUnlessTheRecipeAlreadyReceivesIt(t *testing.T) 
 		t.Helper()
 		manifest := `{"namespace":"My.Company","types":{"vaults":{"apiVersions":{"2023-10-01-preview":{"schema":{
 			"type":"object","properties":{"size":{"type":"integer"}}` + composition + `}}}}}}`
-		if err := api.PutManifest(t.Context(), "My.Company", json.RawMessage(manifest), false); err != nil {
+		if _, err := api.PutManifest(t.Context(), "My.Company", json.RawMessage(manifest), false); err != nil {
 			t.Fatal(err)
 		}
 	}

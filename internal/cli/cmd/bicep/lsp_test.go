@@ -34,7 +34,8 @@ func registerQueues(t *testing.T, plane *servertest.Plane, property string) {
 	manifest := fmt.Sprintf(`{"namespace": "Acme.Mq", "types": {"queues": {"apiVersions": {"2025-01-01": {"schema": {"type": "object",
 		"properties": {"environment": {"type": "string"},
 		%q: {"type": "string", "enum": ["S", "L"], "description": "How much it holds."}}}}}}}}`, property)
-	must(t, client.New(plane.URL, client.Options{}).PutManifest(wait.Context(t), "Acme.Mq", json.RawMessage(manifest), true))
+	_, err := client.New(plane.URL, client.Options{}).PutManifest(wait.Context(t), "Acme.Mq", json.RawMessage(manifest), true)
+	must(t, err)
 }
 
 // editor is a client of radial bicep lsp with one open file.

@@ -156,7 +156,10 @@ func typeCreate(f *cmdutil.Factory) *cobra.Command {
 replaced, also built-in ones. The whole manifest is validated before anything is sent.
 
 If existing resources do not conform to a new schema, the command fails and lists them. Use --force
-to replace the schema anyway; the resources must then conform on their next update.`,
+to replace the schema anyway; the resources must then conform on their next update.
+
+Recipes follow the type's default API version. While they use the type, adding a version keeps that
+default. Switching it with defaultApiVersion needs --force if their resources would fail or change.`,
 	})
 }
 

@@ -61,15 +61,17 @@ type APIVersion struct {
 	rulesActive bool
 }
 
-// Default returns the API version for requests that specify none: the manifest's default, or else the newest
-// version. A release is newer than its preview.
+// Default returns the API version for requests that specify none: the manifest's default, or else the newest version.
 func (t *Type) Default() string {
 	if t.DefaultAPIVersion != "" || len(t.APIVersions) == 0 {
 		return t.DefaultAPIVersion
 	}
-	return slices.MaxFunc(slices.Sorted(maps.Keys(t.APIVersions)), func(a, b string) int {
-		return cmp.Or(cmp.Compare(a[:min(10, len(a))], b[:min(10, len(b))]), cmp.Compare(len(b), len(a)))
-	})
+	return slices.MaxFunc(slices.Sorted(maps.Keys(t.APIVersions)), CompareVersions)
+}
+
+// CompareVersions orders API versions from old to new. A release is newer than its preview.
+func CompareVersions(a, b string) int {
+	return cmp.Or(cmp.Compare(a[:min(10, len(a))], b[:min(10, len(b))]), cmp.Compare(len(b), len(a)))
 }
 
 const maxErrors = 100

@@ -227,6 +227,14 @@ func (r *Registry) Default(resourceType string) (*TypeVersion, error) {
 	return r.Lookup(resourceType, "")
 }
 
+// DefaultVersion returns the name of a type's default version, or "" if the type has none or does not exist. It compiles no schema.
+func (r *Registry) DefaultVersion(resourceType string) string {
+	if t := r.snapshot.Load().find(resourceType); t != nil {
+		return t.Default()
+	}
+	return ""
+}
+
 // Provisioned reports whether a type exists and its default version is not inert. It compiles no schema.
 func (r *Registry) Provisioned(resourceType string) bool {
 	t := r.snapshot.Load().find(resourceType)

@@ -1,11 +1,14 @@
 package resource
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // CheckCompatible returns an error if a resource stored under the current definition of a type version is incompatible
@@ -19,6 +22,54 @@ func (p *Provider) CheckCompatible(r core.Resource, current, next *manifest.Type
 	if err != nil {
 		return err
 	}
+	return checkProperties(props, current, next)
+}
+
+// CheckSwitch returns an error that says how the resource of a Recipe would fail or change if its controller wrote it in another
+// version. The error contains the schemas' defaults, but no stored value.
+func (p *Provider) CheckSwitch(r core.Resource, current, next *manifest.TypeVersion) error {
+	props, err := p.Plaintext(r, current)
+	if err != nil {
+		return err
+	}
+
+	var changes []string
+	if current.Inert() != next.Inert() {
+		changes = append(changes, "only one of the two versions runs a recipe")
+	}
+	for _, change := range current.Schema.DropChangedDefaults(next.Schema, props) {
+		changes = append(changes, change.String())
+	}
+	if moved := movedParameters(props, current.Schema, next.Schema); len(moved) > 0 {
+		changes = append(changes, moved...) // The stored properties are not what the controller would send.
+	} else if err := checkProperties(props, current, next); err != nil {
+		changes = append(changes, core.AsError(err).Message)
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	return core.Errorf(core.CodeInvalidContent, "%s", strings.Join(changes, "; "))
+}
+
+// movedParameters describes the parameters of a Recipe that only one of two schemas declares. The controller sends a declared one as a
+// property, and any other to the recipe.
+func movedParameters(props map[string]any, current, next *schema.Schema) (moved []string) {
+	for _, name := range slices.Sorted(maps.Keys(props)) {
+		if current.Declares(name) && !next.Declares(name) {
+			moved = append(moved, "it sets "+name+", which the new default version does not declare")
+		}
+	}
+	parameters := jsonvalue.Object(jsonvalue.Object(props[PropRecipe])["parameters"])
+	for _, name := range slices.Sorted(maps.Keys(parameters)) {
+		if next.Declares(name) && !current.Declares(name) {
+			moved = append(moved, "its recipe's parameter "+name+" becomes a property")
+		}
+	}
+	return moved
+}
+
+// checkProperties is [Provider.CheckCompatible] for opened properties, which it modifies.
+func checkProperties(props map[string]any, current, next *manifest.TypeVersion) error {
 	before, err := sensitivePaths(props, current)
 	if err != nil {
 		return err

@@ -3,6 +3,8 @@ package resourcetype
 import (
 	"bytes"
 	"context"
+	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // scanPageSize is the page size for scans of all matching resources or operations.
@@ -57,7 +60,7 @@ func (s *Manifests) checkRemoved(ctx context.Context, old, next *manifest.Manife
 			if s.Types.Builtin(full) {
 				continue // The built-in definition applies again.
 			}
-			const remedy = "delete them first, or retry with cascade=true"
+			const remedy = "delete them first, or delete the type itself with cascade=true"
 			if err := s.checkUnused(ctx, store.DependentsQuery{Type: full}, "type "+full, remedy); err != nil {
 				return err
 			}
@@ -67,7 +70,8 @@ func (s *Manifests) checkRemoved(ctx context.Context, old, next *manifest.Manife
 			if nextType.APIVersions[v] != nil {
 				continue
 			}
-			const remedy = "update them to another API version first, delete them, or retry with cascade=true"
+			const remedy = "make another version the default, which Recipes follow, and write the other resources in that version; " +
+				"or delete them, as cascade=true does"
 			if err := s.checkUnused(ctx, store.DependentsQuery{Type: full, APIVersion: v}, "API version "+v+" of type "+full, remedy); err != nil {
 				return err
 			}
@@ -76,33 +80,45 @@ func (s *Manifests) checkRemoved(ctx context.Context, old, next *manifest.Manife
 	return nil
 }
 
-// checkSchemaChanges rejects changed schemas that stored resources violate. It reads the resources page by page
-// and opens their sealed values, but does not modify them.
-func (s *Manifests) checkSchemaChanges(ctx context.Context, old, next *manifest.Manifest) error {
+// checkChangedTypes compares changed schemas and default versions with the stored resources. Unless force is set, it rejects a schema
+// that resources violate, and a default version in which those of Recipes would fail or change.
+func (e *revision) checkChangedTypes(ctx context.Context, old, next *manifest.Manifest) error {
 	if next == nil {
 		return nil
 	}
 	wanted := sync.OnceValue(func() *manifest.Registry { return manifest.NewRegistry(next) })
 	for _, name := range changedTypes(next, old) {
-		full, known := s.Types.Canonical(next.Namespace + "/" + name)
+		t, wantedName := next.Types[name], next.Namespace+"/"+name
+		full, known := e.Types.Canonical(wantedName)
 		if !known {
 			continue
 		}
-		for _, v := range slices.Sorted(maps.Keys(next.Types[name].APIVersions)) {
+		for _, v := range slices.Sorted(maps.Keys(t.APIVersions)) {
 			if sameSchema(old, next, name, v) {
 				continue
 			}
-			current, err := s.Types.Lookup(full, v)
+			current, err := e.Types.Lookup(full, v)
 			if err != nil {
 				continue // The version is new, or its stored schema cannot be used.
 			}
-			tv, err := wanted().Lookup(next.Namespace+"/"+name, v)
+			tv, err := wanted().Lookup(wantedName, v)
 			if err != nil {
 				return err
 			}
-			if err := s.validateStoredResources(ctx, current, tv); err != nil {
+			if err := e.checkSchemaEdit(ctx, current, tv); err != nil {
 				return err
 			}
+		}
+
+		if e.force || t.Default() == "" || t.Default() == e.Types.DefaultVersion(full) {
+			continue
+		}
+		tv, err := wanted().Default(wantedName)
+		if err == nil {
+			err = e.checkSwitch(ctx, tv, len(t.APIVersions[tv.APIVersion].Schema) > 0)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -115,37 +131,70 @@ func sameSchema(old, next *manifest.Manifest, name, version string) bool {
 	return bytes.Equal(old.Types[name].APIVersions[version].Schema, next.Types[name].APIVersions[version].Schema)
 }
 
-func (s *Manifests) validateStoredResources(ctx context.Context, current, next *manifest.TypeVersion) error {
-	var invalid store.Dependents
-	var details []core.Error
-	q := store.Query{Scope: armhttp.LocalPlane, Type: next.Type, Limit: scanPageSize}
-	for r, err := range store.All(ctx, s.Store, q) {
+// resourcesOf reads the resources of a type page by page.
+func (s *Manifests) resourcesOf(ctx context.Context, resourceType string) iter.Seq2[core.Resource, error] {
+	return store.All(ctx, s.Store, store.Query{Scope: armhttp.LocalPlane, Type: resourceType, Limit: scanPageSize})
+}
+
+// checkSchemaEdit compares the resources of one API version with its next schema. It warns of each default that would reach some.
+func (e *revision) checkSchemaEdit(ctx context.Context, current, next *manifest.TypeVersion) error {
+	var invalid objections
+	reached := map[string]store.Dependents{}
+	for r, err := range e.resourcesOf(ctx, next.Type) {
 		if err != nil {
 			return err
 		}
-
 		if !strings.EqualFold(r.APIVersion, next.APIVersion) {
 			continue
 		}
-		err := s.Provider.CheckCompatible(r, current, next)
-		if err == nil {
-			continue
-		}
 
-		invalid.Count++
-		if invalid.Count > resource.MaxListedDependents {
-			continue
+		if !e.force {
+			invalid.add(r.ID, e.Provider.CheckCompatible(r, current, next))
 		}
-		invalid.IDs = append(invalid.IDs, r.ID)
-		details = append(details, *core.AsError(err).WithTarget(r.ID.String()))
+		props, _ := jsonvalue.Decode(r.Properties) // The check reports a resource that cannot be read.
+		for _, change := range current.Schema.DropChangedDefaults(next.Schema, props) {
+			reached[change.String()] = withDependent(reached[change.String()], r.ID)
+		}
 	}
 
-	if invalid.Count == 0 {
-		return nil
+	if invalid.Count > 0 {
+		return invalid.refusal(next.Type, fmt.Sprintf("the new schema of %s@%s was not applied because stored resources do not match it",
+			next.Type, next.APIVersion), "Update those resources first, register another API version, or retry with force=true")
 	}
-	e := core.Errorf(core.CodeConflict, "the new schema of %s@%s was not applied because stored resources do not match it: %s. "+
-		"Update those resources first, register another API version, or retry with force=true",
-		next.Type, next.APIVersion, resource.FormatDependents(invalid)).WithTarget(next.Type).WithDetails(details...)
-	e.Info = []core.ErrorInfo{{Type: "dependents", Info: invalid}}
+	for _, change := range slices.Sorted(maps.Keys(reached)) {
+		e.warn("in %s@%s, %s. Unless they set it themselves, these resources get it with their next "+
+			"write, whatever that changes: %s", next.Type, next.APIVersion, change, resource.FormatDependents(reached[change]))
+	}
+	return nil
+}
+
+// objections collects the resources that stand in the way of an edit, with the reasons of the first ones.
+type objections struct {
+	store.Dependents
+	details []core.Error
+}
+
+// add does nothing if the reason is nil.
+func (o *objections) add(id core.ID, reason error) {
+	if reason == nil {
+		return
+	}
+	if o.Dependents = withDependent(o.Dependents, id); len(o.details) < len(o.IDs) {
+		o.details = append(o.details, *core.AsError(reason).WithTarget(id.String()))
+	}
+}
+
+func (o *objections) refusal(resourceType, what, remedy string) error {
+	e := core.Errorf(core.CodeConflict, "%s: %s. %s", what, resource.FormatDependents(o.Dependents), remedy).
+		WithTarget(resourceType).WithDetails(o.details...)
+	e.Info = []core.ErrorInfo{{Type: "dependents", Info: o.Dependents}}
 	return e
+}
+
+// withDependent counts a resource, and lists it if it is among the first.
+func withDependent(d store.Dependents, id core.ID) store.Dependents {
+	if d.Count++; d.Count <= resource.MaxListedDependents {
+		d.IDs = append(d.IDs, id)
+	}
+	return d
 }

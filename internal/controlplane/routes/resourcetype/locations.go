@@ -100,7 +100,7 @@ func (s *API) putLocation(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 	if _, known := findLocation(m, r.Vars["location"]); !known {
 		address, _ := body.Properties["address"].(string)
-		err := s.editManifest(r, func(m *manifest.Manifest) error {
+		_, err := s.editManifest(r, func(m *manifest.Manifest) error {
 			if m.Location == nil {
 				m.Location = map[string]string{}
 			}
@@ -126,7 +126,7 @@ func (s *API) deleteLocation(w http.ResponseWriter, r *armhttp.Request) error {
 	case len(m.Location) == 0 || !slices.Contains(locations(m), name):
 		return core.Errorf(core.CodeConflict, "location %q serves all types and cannot be deleted: delete the types instead", name)
 	}
-	err = s.Manifests.edit(r.Context(), m.Namespace, false, func(m *manifest.Manifest) (*manifest.Manifest, error) {
+	_, err = s.Manifests.edit(r.Context(), m.Namespace, false, func(_ *revision, m *manifest.Manifest) (*manifest.Manifest, error) {
 		if m != nil {
 			delete(m.Location, name)
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"hash/maphash"
 	"log/slog"
 	"maps"
@@ -176,34 +177,48 @@ func (s *Manifests) reload(ctx context.Context, namespace string) (*manifest.Man
 // edits always succeeds.
 const maxEditAttempts = 100
 
-// edit atomically changes the manifest of a namespace. What it changes is validated, and a rejected edit
-// changes nothing. change receives a draft of the manifest, or nil if there is none, and returns the new
-// manifest, or nil to delete it. It is called again if another replica changed the manifest concurrently, so
-// that neither edit is lost.
+// maxWarnings limits the warnings of one edit.
+const maxWarnings = 100
+
+// revision is one attempt at an edit.
+type revision struct {
+	*Manifests
+	force    bool
+	warnings []string
+}
+
+func (e *revision) warn(format string, args ...any) {
+	e.warnings = append(e.warnings, fmt.Sprintf(format, args...))
+}
+
+// editFunc receives a draft of a manifest, or nil if there is none, and returns the new manifest, or nil to delete it.
+type editFunc func(*revision, *manifest.Manifest) (*manifest.Manifest, error)
+
+// edit atomically changes the manifest of a namespace, and returns its warnings. What it changes is validated, and a rejected edit
+// changes nothing. change is called again if another replica changed the manifest concurrently, so that neither edit is lost.
 //
-// Types and API versions that stored resources use cannot be removed. A schema that a stored resource violates
-// is rejected unless force is set.
-func (s *Manifests) edit(
-	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
-) error {
+// Types and API versions that stored resources use cannot be removed. force is as in [revision.checkChangedTypes].
+func (s *Manifests) edit(ctx context.Context, namespace string, force bool, change editFunc) (warnings []string, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for n := 1; ; n++ {
-		err := s.editOnce(ctx, namespace, force, change)
+		e := &revision{Manifests: s, force: force}
+		err := e.apply(ctx, namespace, change)
+		if more := len(e.warnings) - maxWarnings; more > 0 {
+			e.warnings = append(e.warnings[:maxWarnings], fmt.Sprintf("there are %d more warnings", more))
+		}
 		if !core.IsCode(err, store.CodeChanged) {
-			return err
+			return e.warnings, err
 		}
 		if n == maxEditAttempts || ctx.Err() != nil {
-			return core.Errorf(core.CodeConflict,
+			return nil, core.Errorf(core.CodeConflict,
 				"too many concurrent changes to the resource provider %s: retry the request", namespace).WithTarget(namespace)
 		}
 	}
 }
 
-func (s *Manifests) editOnce(
-	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
-) error {
-	old, stored, err := s.reload(ctx, namespace)
+func (e *revision) apply(ctx context.Context, namespace string, change editFunc) error {
+	old, stored, err := e.reload(ctx, namespace)
 	if err != nil {
 		return err
 	}
@@ -211,13 +226,13 @@ func (s *Manifests) editOnce(
 	if stored != nil {
 		namespace, base = old.Namespace, old.Draft()
 	}
-	wanted, err := change(base)
+	wanted, err := change(e, base)
 	if err != nil {
 		return err
 	}
 	var next *manifest.Manifest
 	if wanted != nil {
-		if err := wanted.ActivateRules(old, s.Rules.CheckSchema); err != nil {
+		if err := wanted.ActivateRules(old, e.Rules.CheckSchema); err != nil {
 			return err
 		}
 		if next, err = manifest.Revise(old, wanted); err != nil {
@@ -230,22 +245,20 @@ func (s *Manifests) editOnce(
 			return err
 		}
 	}
-	if err := s.checkRemoved(ctx, old, next); err != nil {
+	if err := e.checkRemoved(ctx, old, next); err != nil {
 		return err
 	}
-	if !force {
-		if err := s.checkSchemaChanges(ctx, old, next); err != nil {
-			return err
-		}
+	if err := e.checkChangedTypes(ctx, old, next); err != nil {
+		return err
 	}
-	written, err := s.replaceManifest(ctx, namespace, next, stored)
+	written, err := e.replaceManifest(ctx, namespace, next, stored)
 	if err != nil {
 		return err
 	}
 	// Roll back if a resource of a removed type was created after the first check. If another replica has
 	// changed the manifest again, the check is left to that replica.
-	if err := s.checkRemoved(ctx, old, next); err != nil {
-		_, rollbackErr := s.replaceManifest(ctx, namespace, old, written)
+	if err := e.checkRemoved(ctx, old, next); err != nil {
+		_, rollbackErr := e.replaceManifest(ctx, namespace, old, written)
 		if core.IsCode(rollbackErr, store.CodeChanged) {
 			return err
 		}
@@ -262,7 +275,7 @@ func (s *Manifests) Unregister(ctx context.Context, t cascade.Target) error {
 
 // remove deletes a provider, a type or an API version from the stored manifests and reports whether it existed.
 func (s *Manifests) remove(ctx context.Context, t cascade.Target, force bool) (found bool, err error) {
-	err = s.edit(ctx, t.Namespace, force, func(m *manifest.Manifest) (*manifest.Manifest, error) {
+	_, err = s.edit(ctx, t.Namespace, force, func(_ *revision, m *manifest.Manifest) (*manifest.Manifest, error) {
 		var stored cascade.Target
 		switch stored, found = findIn(m, t); {
 		case !found:

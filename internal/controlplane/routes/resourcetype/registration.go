@@ -65,10 +65,11 @@ func (s *API) putProvider(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	err = s.editProvider(r, r.Vars["namespace"], false, func(m *manifest.Manifest) {
+	_, err = s.editProvider(r, r.Vars["namespace"], func(_ *revision, m *manifest.Manifest) error {
 		if d, ok := body.Properties["description"].(string); ok {
 			m.Description = d
 		}
+		return nil
 	})
 	if err != nil {
 		return err
@@ -77,16 +78,15 @@ func (s *API) putProvider(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 // editProvider changes the manifest of a namespace, which it creates if necessary.
-func (s *API) editProvider(r *armhttp.Request, namespace string, force bool, change func(*manifest.Manifest)) error {
+func (s *API) editProvider(r *armhttp.Request, namespace string, change func(*revision, *manifest.Manifest) error) ([]string, error) {
 	if m, ok := s.Types.Manifest(namespace); ok {
 		namespace = m.Namespace
 	}
-	return s.Manifests.edit(r.Context(), namespace, force, func(m *manifest.Manifest) (*manifest.Manifest, error) {
+	return s.Manifests.edit(r.Context(), namespace, wantsForce(r), func(e *revision, m *manifest.Manifest) (*manifest.Manifest, error) {
 		if m == nil {
 			m = emptyManifest(namespace)
 		}
-		change(m)
-		return m, nil
+		return m, change(e, m)
 	})
 }
 
@@ -94,8 +94,13 @@ func emptyManifest(namespace string) *manifest.Manifest {
 	return &manifest.Manifest{Namespace: namespace, Types: map[string]*manifest.Type{}}
 }
 
-// wantsForce reports whether a request has force=true, which replaces a schema even if stored resources violate
-// it.
+// registered is the answer to a write of a registration.
+type registered struct {
+	wire.Resource
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// wantsForce reports whether a request has force=true, which replaces a schema or a default version whatever that does to resources.
 func wantsForce(r *armhttp.Request) bool { return strings.EqualFold(r.Query("force"), "true") }
 
 // Whole manifests. These routes are Radial's addition to the Radius API.
@@ -129,11 +134,21 @@ func (s *API) patchManifest(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	err = s.editProvider(r, added.Namespace, wantsForce(r), func(m *manifest.Manifest) { m.Merge(added) })
+	warnings, err := s.editProvider(r, added.Namespace, func(e *revision, m *manifest.Manifest) error {
+		kept, err := e.keepDefaults(r.Context(), m, added)
+		if err == nil {
+			m.Merge(kept)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	return s.getProvider(w, r)
+	m, err := s.find(added.Namespace)
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, registered{providerResource(m), warnings})
 }
 
 func (s *API) putManifest(w http.ResponseWriter, r *armhttp.Request) error {
@@ -141,13 +156,25 @@ func (s *API) putManifest(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	err = s.Manifests.edit(r.Context(), next.Namespace, wantsForce(r), func(*manifest.Manifest) (*manifest.Manifest, error) {
-		return next, nil
-	})
+	replace := func(e *revision, stored *manifest.Manifest) (*manifest.Manifest, error) {
+		kept, err := e.keepDefaults(r.Context(), stored, next)
+		if err != nil {
+			return nil, err
+		}
+		return e.keepUsedVersions(r.Context(), stored, kept)
+	}
+	warnings, err := s.Manifests.edit(r.Context(), next.Namespace, wantsForce(r), replace)
 	if err != nil {
 		return err
 	}
-	return s.getSummary(w, r)
+	m, err := s.find(next.Namespace)
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, struct {
+		wire.Provider
+		Warnings []string `json:"warnings,omitempty"`
+	}{s.summarise(m), warnings})
 }
 
 // Types.
@@ -184,17 +211,20 @@ func (s *API) listTypes(w http.ResponseWriter, r *armhttp.Request) error {
 	return armhttp.WriteList(w, out)
 }
 
-func (s *API) getType(w http.ResponseWriter, r *armhttp.Request) error {
+func (s *API) getType(w http.ResponseWriter, r *armhttp.Request) error { return s.writeType(w, r, nil) }
+
+func (s *API) writeType(w http.ResponseWriter, r *armhttp.Request, warnings []string) error {
 	m, name, t, err := s.findType(r)
 	if err != nil {
 		return err
 	}
-	return armhttp.WriteJSON(w, http.StatusOK, typeResource(m, name, t))
+	return armhttp.WriteJSON(w, http.StatusOK, registered{typeResource(m, name, t), warnings})
 }
 
 // editManifest changes the manifest of the namespace that a request names.
-func (s *API) editManifest(r *armhttp.Request, change func(m *manifest.Manifest) error) error {
-	return s.Manifests.edit(r.Context(), r.Vars["namespace"], wantsForce(r), func(m *manifest.Manifest) (*manifest.Manifest, error) {
+func (s *API) editManifest(r *armhttp.Request, change func(m *manifest.Manifest) error) (warnings []string, _ error) {
+	ctx := r.Context()
+	return s.Manifests.edit(ctx, r.Vars["namespace"], wantsForce(r), func(e *revision, m *manifest.Manifest) (*manifest.Manifest, error) {
 		if m == nil {
 			// A built-in namespace has no stored manifest until a custom type is added to it.
 			builtin, err := s.find(r.Vars["namespace"])
@@ -203,7 +233,10 @@ func (s *API) editManifest(r *armhttp.Request, change func(m *manifest.Manifest)
 			}
 			m = emptyManifest(builtin.Namespace)
 		}
-		return m, change(m)
+		if err := change(m); err != nil {
+			return nil, err
+		}
+		return e.keepDefaults(ctx, m, m)
 	})
 }
 
@@ -217,7 +250,7 @@ func (s *API) putType(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	err = s.editManifest(r, func(m *manifest.Manifest) error {
+	warnings, err := s.editManifest(r, func(m *manifest.Manifest) error {
 		_, t, err := findType(m, r.Vars["type"])
 		if err != nil {
 			t = &manifest.Type{APIVersions: map[string]*manifest.APIVersion{}}
@@ -233,7 +266,7 @@ func (s *API) putType(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.getType(w, r)
+	return s.writeType(w, r, warnings)
 }
 
 // API versions.
@@ -263,6 +296,10 @@ func (s *API) listVersions(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 func (s *API) getVersion(w http.ResponseWriter, r *armhttp.Request) error {
+	return s.writeVersion(w, r, nil)
+}
+
+func (s *API) writeVersion(w http.ResponseWriter, r *armhttp.Request, warnings []string) error {
 	m, name, t, err := s.findType(r)
 	if err != nil {
 		return err
@@ -271,7 +308,7 @@ func (s *API) getVersion(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	return armhttp.WriteJSON(w, http.StatusOK, versionResource(m, name, version, a))
+	return armhttp.WriteJSON(w, http.StatusOK, registered{versionResource(m, name, version, a), warnings})
 }
 
 func (s *API) putVersion(w http.ResponseWriter, r *armhttp.Request) error {
@@ -285,7 +322,7 @@ func (s *API) putVersion(w http.ResponseWriter, r *armhttp.Request) error {
 	if string(p.Schema) == "null" {
 		p.Schema = nil
 	}
-	err = s.editManifest(r, func(m *manifest.Manifest) error {
+	warnings, err := s.editManifest(r, func(m *manifest.Manifest) error {
 		_, t, err := findType(m, r.Vars["type"])
 		if err != nil {
 			return err
@@ -300,7 +337,7 @@ func (s *API) putVersion(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.getVersion(w, r)
+	return s.writeVersion(w, r, warnings)
 }
 
 // providerID returns the ID of a resource provider or of one of its children.
