@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -55,7 +56,7 @@ func (p *pass) belongsToChange(ctx context.Context, recipe *radapp.Recipe, deliv
 func changedTogether(
 	records iter.Seq2[helmstorage.Record, error], w *Snapshot, recipe client.ObjectKey, delivered specDigest,
 ) (bool, error) {
-	var newerWorkload specFields
+	var newerWorkload recipespec.Flat
 	var newerSpec specDigest
 	live := rolloutFields(w)
 	for record, err := range records {
@@ -65,8 +66,8 @@ func changedTogether(
 		fields := rolloutFields(workloadIn(record, w))
 		spec := digestOf(recipesIn(record.WithHooks())[recipe], recipe.Namespace)
 
-		changes := newerWorkload.differences(fields)
-		written := slices.ContainsFunc(changes, func(pointer string) bool { return !live.sameAt(pointer, fields) })
+		changes := newerWorkload.Differences(fields)
+		written := slices.ContainsFunc(changes, func(pointer string) bool { return !live.SameAt(pointer, fields) })
 		switch {
 		case newerWorkload == nil:
 		case len(changes) > 0 && !written: // The newer revision has not come as far as the workload.
@@ -81,11 +82,11 @@ func changedTogether(
 }
 
 // rolloutFields returns the fields of a workload whose change starts a rollout.
-func rolloutFields(w *Snapshot) specFields {
+func rolloutFields(w *Snapshot) recipespec.Flat {
 	if w == nil {
 		return nil
 	}
-	return fieldsOf(map[string]any{"template": w.template, "connections": workload.ParseIntent(w.Annotations).Connections})
+	return recipespec.Flatten(map[string]any{"template": w.template, "connections": workload.ParseIntent(w.Annotations).Connections})
 }
 
 // appliedTogether reports whether one tool has made the last writes of a pod template and of a Recipe, and not the Recipe's earlier.

@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
 )
 
@@ -18,7 +19,7 @@ func recipeManifest(spec string) string {
 	return "{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, spec: {type: A.B/c, " + spec + "}}\n"
 }
 
-func recipeFields(spec string) specFields {
+func recipeFields(spec string) recipespec.Flat {
 	return recipesIn(helmstorage.Record{Namespace: "shop", Manifest: recipeManifest(spec)})[sharedDB]
 }
 

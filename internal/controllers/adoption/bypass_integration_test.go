@@ -14,36 +14,37 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // applyEveryHold creates a workload for each means of holding, and returns their fields by name.
-func (s *system) applyEveryHold(t *testing.T) ([]strategy, map[string]specFields) {
+func (s *system) applyEveryHold(t *testing.T) ([]strategy, map[string]recipespec.Flat) {
 	t.Helper()
 	cases := []strategy{
 		{kind: deploymentKind, name: "plain"}, {kind: deploymentKind, name: "helm", spec: "strategy: {type: Recreate},"},
 		strategies[1], strategies[3], {kind: cronJobKind, name: "cron"},
 	}
-	before := map[string]specFields{}
+	before := map[string]recipespec.Flat{}
 	for _, c := range cases {
 		manifest := c.manifest(plainPod)
 		if c.name == "helm" {
 			manifest = strings.Replace(manifest, "redis: db", "redis: db, "+annotationHelmRelease+": app", 1)
 		}
 		s.applyYAML(t, s.ns, manifest)
-		before[c.name] = fieldsOf(s.awaitWorkload(t, c.object(s.ns), radapp.ReasonReady).object)
+		before[c.name] = recipespec.Flatten(s.awaitWorkload(t, c.object(s.ns), radapp.ReasonReady).object)
 	}
 	return cases, before
 }
 
-func (s *system) wantOnlyANewImage(t *testing.T, cases []strategy, before map[string]specFields) {
+func (s *system) wantOnlyANewImage(t *testing.T, cases []strategy, before map[string]recipespec.Flat) {
 	t.Helper()
 	for _, c := range cases {
 		o := c.object(s.ns)
 		must(t, s.user.Get(t.Context(), kube.ObjectKeyFromObject(o), o))
-		changes := slices.DeleteFunc(fieldsOf(o).differences(before[c.name]), func(p string) bool { return !strings.HasPrefix(p, "/spec/") })
+		changes := slices.DeleteFunc(recipespec.Flatten(o).Differences(before[c.name]), func(p string) bool { return !strings.HasPrefix(p, "/spec/") })
 		if len(changes) != 1 || !strings.HasSuffix(changes[0], "/image") || observe(o).marked {
 			t.Errorf("%s has the changes %v and the annotations %v, want only a new image", c.name, changes, o.GetAnnotations())
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -362,7 +363,7 @@ func helmRule(f facts) decision {
 			continue
 		}
 
-		change, live := h.changes[v.key], fieldsOf(v.recipe.Spec)
+		change, live := h.changes[v.key], recipespec.Flatten(v.recipe.Spec)
 		sameDatabase := digestOf(change.appliedTo(live), v.key.Namespace).sameDatabase(digestOfRecipe(v.recipe))
 		passes := f.urgent() && sameDatabase && sinceWrite >= maxUrgentDelay
 		if change.missingFrom(live) && !passes {

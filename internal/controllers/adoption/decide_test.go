@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -52,7 +53,7 @@ func helmHasYetToWrite(status, spec string, since time.Duration) circumstance {
 		f.helm = helmFacts{release: "app", latest: helmstorage.Revision{Number: 2}, writtenAt: f.now.Add(-since)}
 		f.helm.latest.Labels = map[string]string{"status": status}
 		f.helm.latest.CreationTimestamp = metav1.NewTime(f.helm.writtenAt)
-		f.helm.changes = map[kube.ObjectKey]recipeChange{sharedDB: {desired: recipeFields(spec), earlier: []specFields{recipeFields("")}}}
+		f.helm.changes = map[kube.ObjectKey]recipeChange{sharedDB: {desired: recipeFields(spec), earlier: []recipespec.Flat{recipeFields("")}}}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
 )
 
@@ -114,14 +115,14 @@ func recipeChanges(records iter.Seq2[helmstorage.Record, error]) (changes map[cl
 }
 
 // recipesIn returns the specs of the Recipes in a revision. One that the API server would refuse equals no stored spec.
-func recipesIn(r helmstorage.Record) map[client.ObjectKey]specFields {
-	specs := map[client.ObjectKey]specFields{}
+func recipesIn(r helmstorage.Record) map[client.ObjectKey]recipespec.Flat {
+	specs := map[client.ObjectKey]recipespec.Flat{}
 	for key, raw := range r.Objects(radapp.GroupVersion.WithKind("Recipe").GroupKind()) {
 		var o struct{ Spec radapp.RecipeSpec }
 		if json.Unmarshal(raw, &o) != nil {
 			o.Spec = radapp.RecipeSpec{}
 		}
-		specs[key] = fieldsOf(o.Spec)
+		specs[key] = recipespec.Flatten(o.Spec)
 	}
 	return specs
 }
@@ -140,30 +141,30 @@ func workloadIn(r helmstorage.Record, live *Snapshot) *Snapshot {
 // recipeChange is what a revision does to a Recipe.
 type recipeChange struct {
 	// desired is nil if the revision does not have the Recipe.
-	desired specFields
+	desired recipespec.Flat
 	// earlier are its specs in the preceding revisions. A client-side apply writes only what differs from the last of them.
-	earlier    []specFields
+	earlier    []recipespec.Flat
 	serverSide bool
 }
 
 // unwritten returns the fields that Helm is going to write, and that still have the value of an earlier revision. Any other value
 // comes from someone else, such as a mutating webhook, and waiting for the desired one might never end. It is pure.
-func (c recipeChange) unwritten(live specFields) []string {
+func (c recipeChange) unwritten(live recipespec.Flat) []string {
 	if len(c.earlier) == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(c.desired.differences(live), func(pointer string) bool {
-		helmWrites := c.serverSide || !c.desired.sameAt(pointer, c.earlier[len(c.earlier)-1])
-		isEarlier := slices.ContainsFunc(c.earlier, func(earlier specFields) bool { return live.sameAt(pointer, earlier) })
+	return slices.DeleteFunc(c.desired.Differences(live), func(pointer string) bool {
+		helmWrites := c.serverSide || !c.desired.SameAt(pointer, c.earlier[len(c.earlier)-1])
+		isEarlier := slices.ContainsFunc(c.earlier, func(earlier recipespec.Flat) bool { return live.SameAt(pointer, earlier) })
 		return !helmWrites || !isEarlier
 	})
 }
 
 // missingFrom reports whether Helm has yet to write the change.
-func (c recipeChange) missingFrom(live specFields) bool { return len(c.unwritten(live)) > 0 }
+func (c recipeChange) missingFrom(live recipespec.Flat) bool { return len(c.unwritten(live)) > 0 }
 
 // appliedTo returns the spec that a Recipe has once Helm has written the change.
-func (c recipeChange) appliedTo(live specFields) specFields {
+func (c recipeChange) appliedTo(live recipespec.Flat) recipespec.Flat {
 	result := maps.Clone(live)
 	for _, pointer := range c.unwritten(live) {
 		delete(result, pointer)

@@ -6,11 +6,12 @@ import (
 
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
 )
 
 func TestRecipeLacksAChangeOnlyWhileHelmIsGoingToWriteIt(t *testing.T) {
-	spec := func(parameters string) specFields {
+	spec := func(parameters string) recipespec.Flat {
 		manifest := "---\nkind: ConfigMap\n---\n{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, " +
 			"spec: {type: A.B/c, parameters: " + parameters + "}}"
 		return recipesIn(helmstorage.Record{Namespace: "shop", Manifest: manifest})[kube.ObjectKey{Namespace: "shop", Name: "db"}]

@@ -7,6 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -55,14 +56,14 @@ func (p *pass) searchRollbackTarget(ctx context.Context, release helmstorage.Rel
 		return 0, err
 	}
 
-	var held specFields
+	var held recipespec.Flat
 	for record, err := range history.Records(ctx, latest) {
 		switch declared := workloadIn(record, w); {
 		case err != nil, declared == nil:
 			return 0, err
 		case held == nil:
 			held = rolloutFields(declared)
-		case record.Revision.Unfinished(), len(held.differences(rolloutFields(declared))) == 0:
+		case record.Revision.Unfinished(), len(held.Differences(rolloutFields(declared))) == 0:
 		case declared.declares(newestReplicaSet(sets)):
 			return record.Revision.Number, nil
 		}
@@ -73,5 +74,5 @@ func (p *pass) searchRollbackTarget(ctx context.Context, release helmstorage.Rel
 // declares reports whether a ReplicaSet has the connections and all fields of a manifest, which lacks Kubernetes' defaults.
 func (w *Snapshot) declares(set *appsv1.ReplicaSet) bool {
 	return slices.Equal(workload.ParseIntent(w.Annotations).Connections, workload.ParseIntent(set.Annotations).Connections) &&
-		equality.Semantic.DeepDerivative(fieldsOf(usersTemplate(w.Name, w.template)), fieldsOf(usersTemplate(w.Name, &set.Spec.Template)))
+		equality.Semantic.DeepDerivative(recipespec.Flatten(usersTemplate(w.Name, w.template)), recipespec.Flatten(usersTemplate(w.Name, &set.Spec.Template)))
 }

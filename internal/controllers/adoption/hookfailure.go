@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -63,7 +64,7 @@ func (h hook) obstacle(v recipeView) string {
 	if v.recipe == nil {
 		return h.newRecipeObstacle(v, change.desired)
 	}
-	if !change.missingFrom(fieldsOf(v.recipe.Spec)) {
+	if !change.missingFrom(recipespec.Flatten(v.recipe.Spec)) {
 		return ""
 	}
 
@@ -74,7 +75,7 @@ func (h hook) obstacle(v recipeView) string {
 	after := h.fieldsAfterRelease(v.recipe)
 	continues, _ := after[continuesPointer].(string)
 	moves := !current.sameDatabase(h.specAfterRelease(v.recipe))
-	movesToData := after.hasValues() || (continues != "" && continues != v.recipe.Spec.Continues)
+	movesToData := after.HasValues() || (continues != "" && continues != v.recipe.Spec.Continues)
 
 	switch {
 	case moves && movesToData:
@@ -84,7 +85,7 @@ func (h hook) obstacle(v recipeView) string {
 			"; to move there, request it with a second Recipe and copy the data" + h.undoAdvice()
 	case v.data.usable(), !recipeNeedsCorrection(v.recipe):
 		return ""
-	case v.recipe.Spec.Continues != "" && continues == "" && !after.hasValues():
+	case v.recipe.Spec.Continues != "" && continues == "" && !after.HasValues():
 		return "Recipe " + v.Recipe + " has no data, and without spec.continues it starts empty; radial why recipe/" + v.key.Name +
 			" says how to bring the data back; for an empty database, first remove that field with kubectl"
 	}
@@ -95,7 +96,7 @@ func (h hook) obstacle(v recipeView) string {
 const skipHooks = "; release the Recipe's change on its own with --no-hooks, and then upgrade again"
 
 // newRecipeObstacle is [hook.obstacle] for a Recipe that the release creates with a spec.
-func (h hook) newRecipeObstacle(v recipeView, spec specFields) string {
+func (h hook) newRecipeObstacle(v recipeView, spec recipespec.Flat) string {
 	if predecessor, _ := h.predecessorOf(v); predecessor != nil {
 		return "Recipe " + v.Recipe + " takes over from Recipe " + predecessor.Name + ", but names another database; " +
 			"copy the rest of that Recipe's spec, and change it in a later release"
@@ -103,7 +104,7 @@ func (h hook) newRecipeObstacle(v recipeView, spec specFields) string {
 
 	late := "the release creates Recipe " + v.Recipe + " only after this hook"
 	switch dropped := h.droppedLike(spec); {
-	case spec.hasValues(), spec[continuesPointer] != nil:
+	case spec.HasValues(), spec[continuesPointer] != nil:
 		return late + skipHooks + ", or run the Job later"
 	case h.revision.Operation() == "rollback":
 		return late + h.undoAdvice()

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -32,9 +33,9 @@ func hookBefore(t *testing.T, operation, fields string, live radapp.Recipe) (hoo
 	t.Helper()
 	key := kube.ObjectKey{Namespace: "shop", Name: "orders"}
 	v := recipeView{Connection: workload.Connection{Name: "db", Recipe: key.Name}, key: key}
-	change := recipeChange{desired: fieldsOf(releasedRecipe(t, key.Name, fields).Spec)}
+	change := recipeChange{desired: recipespec.Flatten(releasedRecipe(t, key.Name, fields).Spec)}
 	if live.Name == key.Name {
-		v.recipe, change.earlier = &live, []specFields{fieldsOf(live.Spec)}
+		v.recipe, change.earlier = &live, []recipespec.Flat{recipespec.Flatten(live.Spec)}
 	}
 
 	h := hook{events: []string{"pre-" + operation}, release: "app", recipes: []radapp.Recipe{live}}

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -112,7 +113,7 @@ func (p *pass) deliveredPredecessors(ctx context.Context) (map[string]string, er
 }
 
 // specOf returns the spec that the Recipe of a connection has after the hook's release. It is pure.
-func (h hook) specOf(v recipeView) specFields {
+func (h hook) specOf(v recipeView) recipespec.Flat {
 	if v.recipe != nil {
 		return h.fieldsAfterRelease(v.recipe)
 	}
@@ -135,7 +136,7 @@ func (h hook) predecessorOf(v recipeView) (_ *radapp.Recipe, sameDatabase bool) 
 		for _, r := range h.recipes {
 			isOther := r.Namespace == v.key.Namespace && r.Name != v.key.Name
 			if isOther && r.DeletionTimestamp == nil && precedes(r) {
-				before, after := fieldsOf(r.Spec).without(continuesPointer), spec.without(continuesPointer)
+				before, after := recipespec.Flatten(r.Spec).Without(continuesPointer), spec.Without(continuesPointer)
 				return &r, digestOf(before, r.Namespace).sameDatabase(digestOf(after, r.Namespace))
 			}
 		}
@@ -153,7 +154,7 @@ func ownsResource(r radapp.Recipe, resource string) bool {
 }
 
 // droppedLike names the Recipes that the hook's release removes and that have the type of a spec, or returns "". It is pure.
-func (h hook) droppedLike(spec specFields) string {
+func (h hook) droppedLike(spec recipespec.Flat) string {
 	resourceType, _ := spec["/type"].(string)
 	var names []string
 	for _, r := range h.recipes {

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
 )
 
@@ -50,8 +51,8 @@ func (h hook) specAfterRelease(recipe *radapp.Recipe) specDigest {
 	return digestOf(spec, recipe.Namespace)
 }
 
-func (h hook) fieldsAfterRelease(recipe *radapp.Recipe) specFields {
-	spec := fieldsOf(recipe.Spec)
+func (h hook) fieldsAfterRelease(recipe *radapp.Recipe) recipespec.Flat {
+	spec := recipespec.Flatten(recipe.Spec)
 	if h.runsAt("pre") {
 		return h.changes[client.ObjectKeyFromObject(recipe)].appliedTo(spec)
 	}
@@ -65,7 +66,7 @@ func (h hook) followsChange(recipe *radapp.Recipe) bool {
 	}
 
 	change := h.changes[client.ObjectKeyFromObject(recipe)]
-	if !h.runsAt("post") || change.desired == nil || change.missingFrom(fieldsOf(recipe.Spec)) {
+	if !h.runsAt("post") || change.desired == nil || change.missingFrom(recipespec.Flatten(recipe.Spec)) {
 		return false
 	}
 	if len(change.earlier) == 0 {
