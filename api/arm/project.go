@@ -38,6 +38,8 @@ type Project struct {
 	Error string `json:"error,omitempty"`
 	// Status is what the operator reports: the status of an AnkkaProject (package api/ankka/v1alpha1).
 	Status any `json:"status,omitempty"`
+	// Warnings is set only in the answer to a write.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // ProjectRequest creates a project.
@@ -89,6 +91,7 @@ type ServiceSpec struct {
 	HTTP                        bool              `json:"http,omitempty"`
 	Port                        *int32            `json:"port,omitempty"`
 	Database                    string            `json:"database,omitempty"`
+	Runtime                     string            `json:"runtime,omitempty"`
 	ProvisionObjectStorage      bool              `json:"provisionObjectStorage,omitempty"`
 	ExposeObjectStorage         bool              `json:"exposeObjectStorage,omitempty"`
 	ObjectStorageOrigins        []string          `json:"objectStorageOrigins,omitempty"`

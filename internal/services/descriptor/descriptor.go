@@ -15,6 +15,7 @@ package descriptor
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 
@@ -70,8 +71,9 @@ func FromProperties(properties map[string]any, ignored ...string) (arm.ServiceSp
 // different meaning in every resource type.
 const instancesProperty = "instances"
 
-// Properties returns the service as properties of a resource.
+// Properties returns the service as properties of a resource. They lack its runtime, which earlier releases could not read.
 func Properties(s arm.ServiceSpec) (map[string]any, error) {
+	s.Runtime = ""
 	out, err := document.ToObject(s)
 	if err != nil {
 		return nil, err
@@ -114,6 +116,35 @@ func Split(text []byte) ([][]byte, error) {
 		}
 	}
 	return out, nil
+}
+
+// ParseAll reads the documents of a file.
+func ParseAll(text []byte) (all []arm.ServiceDescriptor, _ error) {
+	docs, err := Split(text)
+	if err != nil {
+		return nil, err
+	}
+	for i, doc := range docs {
+		d, err := Parse(doc)
+		if err != nil && len(docs) > 1 {
+			return nil, fmt.Errorf("document %d: %w", i+1, err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, d)
+	}
+	return all, nil
+}
+
+// IsDescriptor reports whether a text is meant as descriptors, and not as Kubernetes objects or a template. It may still be invalid.
+func IsDescriptor(text []byte) bool {
+	values, _ := document.ReadAll(text, readOptions) // ParseAll reports the errors.
+	if len(values) == 0 {
+		return false
+	}
+	first, _ := values[0].(map[string]any)
+	return first["service"] != nil && first["kind"] == nil && first["resources"] == nil
 }
 
 func readError(err error) error {

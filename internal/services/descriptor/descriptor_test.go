@@ -216,3 +216,17 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyADocumentWithAServiceIsADescriptor(t *testing.T) {
+	for text, want := range map[string]bool{
+		"name: a\nservice: {image: a}\n---\nname: b": true,
+		`{"name": "a", "service": {"imgae": "a"}}`:   true,
+		"kind: Thing\nservice: {}":                   false,
+		`{"resources": [], "service": {}}`:           false,
+		"{{ .Values }}":                              false,
+	} {
+		if got := descriptor.IsDescriptor([]byte(text)); got != want {
+			t.Errorf("%q: got %t, want %t", text, got, want)
+		}
+	}
+}

@@ -236,6 +236,7 @@ func (r *reader) service(path string, v any) arm.ServiceSpec {
 		"provisionObjectStorage":  func(path string, v any) { s.ProvisionObjectStorage = r.bool(path, v) },
 		"exposeObjectStorage":     func(path string, v any) { s.ExposeObjectStorage = r.bool(path, v) },
 		"objectStorageVersioning": func(path string, v any) { s.ObjectStorageVersioning = r.bool(path, v) },
+		"runtime":                 func(path string, v any) { s.Runtime = r.string(path, v, 128) },
 		"database": func(path string, v any) {
 			s.Database = r.matching(path, v, 63, databasePattern(), "must be lower-case letters, digits and hyphens")
 		},

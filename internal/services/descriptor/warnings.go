@@ -18,6 +18,7 @@ func Warnings(s arm.ServiceSpec) (warnings []string) {
 	}
 	warn(s.Database != "" && s.Database != "none",
 		"database has no effect: request a database with a Recipe in the project's namespace, and read its Secret with secretKeyRef")
+	warn(s.Runtime != "", "runtime has no effect and is not stored: the image has the service's runtime")
 	warn(s.Port != nil && !s.HTTP, "port has no effect without http: true")
 	warn(s.ExposeObjectStorage && len(s.ObjectStorageOrigins) == 0, "exposeObjectStorage has no effect without objectStorageOrigins")
 	warn(!s.ExposeObjectStorage && len(s.ObjectStorageOrigins) > 0, "objectStorageOrigins has no effect without exposeObjectStorage: true")

@@ -12,6 +12,7 @@ func TestFieldsWithoutEffectGetAWarning(t *testing.T) {
 		`resources: {autoscaling: {minInstances: 3, maxInstances: 3}}`:        "",
 		`resources: {autoscaling: {maxInstances: 3}}`:                         "resources.autoscaling.maxInstances",
 		`database: postgres`: "database",
+		`runtime: 0.4.0`:     "runtime",
 		`port: 80`:           "port",
 		`annotations: {radapp.io/connection-db: db}`: "annotations.radapp.io/connection-db",
 		`labels: {radapp.io/application: shop}`:      "labels.radapp.io/application",

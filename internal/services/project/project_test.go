@@ -611,3 +611,17 @@ func TestTemplateWritesServiceWithSameValidation(t *testing.T) {
 		t.Errorf("deployment = %s, want a failure for the reserved variable", got)
 	}
 }
+
+func TestEntryThatAServiceLacksGetsAWarning(t *testing.T) {
+	t.Parallel()
+	h := start(t, settings())
+	_, name := h.createProject()
+	secret, service := "/projects/"+name+"/secrets/pay", "/services/"+name+"/ledger"
+	const ledger = `{"name":"ledger","service":{"image":"x","runtime":"0.4.0","env":[{"name":"K","secretKeyRef":{"name":"pay","key":"KEY"}}]}}`
+
+	h.want(201, "bob", "PUT", service, ledger, "which the project has not declared", "runtime has no effect")
+	h.want(200, "bob", "PUT", secret, `{"entries":{"KEY":"a","OTHER":"b"}}`)
+	h.want(200, "bob", "PUT", secret, `{"entries":{"KEY":null}}`, `service \"ledger\" reads the removed entry KEY`)
+	h.want(200, "bob", "PUT", service, ledger, "K reads the entry KEY")
+	h.want(409, "bob", "DELETE", secret, "", "used by services (ledger)")
+}

@@ -154,7 +154,9 @@ func (s *Service) recreateProject(r *armhttp.Request, id core.ID, requested proj
 
 // respondWithProject waits for the operation and writes the project. The status is 202 if the operation is
 // still running.
-func (s *Service) respondWithProject(w http.ResponseWriter, r *armhttp.Request, id core.ID, operation string, status int) error {
+func (s *Service) respondWithProject(
+	w http.ResponseWriter, r *armhttp.Request, id core.ID, operation string, status int, warnings ...string,
+) error {
 	done, err := s.awaitOperation(r.Context(), operation)
 	if err != nil {
 		return err
@@ -166,14 +168,15 @@ func (s *Service) respondWithProject(w http.ResponseWriter, r *armhttp.Request, 
 	if err != nil {
 		return err
 	}
-	return s.writeProject(w, r, status, stored)
+	return s.writeProject(w, r, status, stored, warnings...)
 }
 
-func (s *Service) writeProject(w http.ResponseWriter, r *armhttp.Request, status int, stored core.Resource) error {
+func (s *Service) writeProject(w http.ResponseWriter, r *armhttp.Request, status int, stored core.Resource, warnings ...string) error {
 	p, err := s.projectToWire(r.Context(), stored)
 	if err != nil {
 		return err
 	}
+	p.Warnings = warnings
 	setETag(w, stored)
 	return armhttp.WriteJSON(w, status, p)
 }
@@ -215,6 +218,10 @@ func (s *Service) setSecret(w http.ResponseWriter, r *armhttp.Request) error {
 	if err := s.checkPreconditions(r, id); err != nil {
 		return err
 	}
+	warnings, err := s.warnOfRemovedEntries(ctx, name, secret, change)
+	if err != nil {
+		return err
+	}
 	if !s.opts.Installation.Settings.ProjectSecrets {
 		if err := s.writeSecret(writeContext(r), name, secret, change); err != nil {
 			return err
@@ -242,7 +249,7 @@ func (s *Service) setSecret(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.respondWithProject(w, r, id, op, http.StatusOK)
+	return s.respondWithProject(w, r, id, op, http.StatusOK, warnings...)
 }
 
 // readEntries reads the body of setSecret. Its errors quote no value.
@@ -377,13 +384,13 @@ func (s *Service) deleteSecret(w http.ResponseWriter, r *armhttp.Request) error 
 	if err := s.checkPreconditions(r, id); err != nil {
 		return err
 	}
-	users, err := s.servicesUsingSecret(ctx, name, secret)
+	users, err := s.secretReaders(ctx, name, secret)
 	if err != nil {
 		return err
 	}
 	if len(users) > 0 {
 		return core.Errorf(core.CodeConflict, "secret %q is used by services (%s): apply them without it first", secret,
-			strings.Join(users, ", ")).WithTarget(secret)
+			strings.Join(slices.Sorted(maps.Keys(users)), ", ")).WithTarget(secret)
 	}
 	if !s.opts.Installation.Settings.ProjectSecrets {
 		change := map[string]entryChange{}
@@ -402,25 +409,6 @@ func (s *Service) deleteSecret(w http.ResponseWriter, r *armhttp.Request) error 
 		return err
 	}
 	return s.respondWithProject(w, r, id, op, http.StatusOK)
-}
-
-// servicesUsingSecret returns the names of the services that reference a secret.
-func (s *Service) servicesUsingSecret(ctx context.Context, project, secret string) ([]string, error) {
-	found, err := s.listAll(ctx, GroupID(project), typeService)
-	var names []string
-	for _, stored := range found {
-		d, err := serviceOf(stored)
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range d.Env {
-			if e.SecretKeyRef != nil && e.SecretKeyRef.Name == secret {
-				names = append(names, stored.ID.Name())
-				break
-			}
-		}
-	}
-	return names, err
 }
 
 // projectGraph serves the graph of a project: its services, their buckets and credentials, and any other

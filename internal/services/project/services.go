@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
@@ -138,7 +139,9 @@ func (s *Service) awaitChange(r *armhttp.Request, id core.ID, project, name, kno
 // applyService creates or updates a service from its descriptor. Properties outside the descriptor, such as
 // paused and restarts, are retained.
 func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error {
-	project, name, id, err := s.authorizeService(r, auth.Write)
+	project, name := r.Vars["project"], r.Vars["service"]
+	id := ServiceID(project, name)
+	_, p, err := s.authorizeProject(r.Context(), auth.Write, id, project, levelMember)
 	if err != nil {
 		return err
 	}
@@ -158,6 +161,7 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 	if err != nil {
 		return err
 	}
+	warnings := append(descriptor.Warnings(d.Service), warnOfMissingEntries(p, d.Service)...)
 	status := http.StatusOK
 	op, err := s.edit(r, id, func(stored core.Resource) (map[string]any, error) {
 		before, err := properties(stored)
@@ -182,10 +186,13 @@ func (s *Service) applyService(w http.ResponseWriter, r *armhttp.Request) error 
 	if err != nil {
 		return err
 	}
-	return s.respondWithService(w, r, project, name, op, status)
+	return s.respondWithService(w, r, project, name, op, status, warnings...)
 }
 
-func (s *Service) respondWithService(w http.ResponseWriter, r *armhttp.Request, project, name, operation string, status int) error {
+// respondWithService adds the warnings of a write to those of the stored service.
+func (s *Service) respondWithService(
+	w http.ResponseWriter, r *armhttp.Request, project, name, operation string, status int, warnings ...string,
+) error {
 	done, err := s.awaitOperation(r.Context(), operation)
 	if err != nil {
 		return err
@@ -200,6 +207,11 @@ func (s *Service) respondWithService(w http.ResponseWriter, r *armhttp.Request, 
 	out, err := s.serviceToWire(r.Context(), project, stored)
 	if err != nil {
 		return err
+	}
+	for _, warning := range warnings {
+		if !slices.Contains(out.Warnings, warning) {
+			out.Warnings = append(out.Warnings, warning)
+		}
 	}
 	setETag(w, stored)
 	return armhttp.WriteJSON(w, status, out)

@@ -578,6 +578,7 @@ export interface Project {
   state: string;
   error?: string;
   status?: unknown;
+  warnings?: string[];
 }
 
 export interface ProjectSecret {
@@ -780,6 +781,7 @@ export interface ServiceSpec {
   http?: boolean;
   port?: number;
   database?: string;
+  runtime?: string;
   provisionObjectStorage?: boolean;
   exposeObjectStorage?: boolean;
   objectStorageOrigins?: string[];

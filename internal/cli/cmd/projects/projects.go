@@ -200,6 +200,9 @@ and set their values in that account.`,
 				map[string]any{"entries": entries}, &p); err != nil {
 				return err
 			}
+			for _, warning := range p.Warnings {
+				f.Term.PrintLine(ui.Printable("Warning: " + warning + "."))
+			}
 			for _, sec := range p.Secrets {
 				if sec.Name == args[0] && len(sec.Entries) > 0 {
 					return f.Term.ShowResult(sec, "Secret %q of project %q has the entries %s.", sec.Name, project, strings.Join(sec.Entries, ", "))

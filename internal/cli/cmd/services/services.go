@@ -99,22 +99,7 @@ func readDescriptors(file string, in io.Reader) ([]arm.ServiceDescriptor, error)
 	if err != nil {
 		return nil, err
 	}
-	docs, err := descriptor.Split(raw)
-	if err != nil {
-		return nil, err
-	}
-	var all []arm.ServiceDescriptor
-	for i, doc := range docs {
-		d, err := descriptor.Parse(doc)
-		if err != nil && len(docs) > 1 {
-			return nil, fmt.Errorf("document %d: %w", i+1, err)
-		}
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, d)
-	}
-	return all, nil
+	return descriptor.ParseAll(raw)
 }
 
 // waitService waits until a service has reached its desired state or has failed. It outlasts a crash, and reports its cause.
