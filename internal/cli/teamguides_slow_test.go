@@ -161,6 +161,12 @@ var teamGuides = []struct {
 		g.as("ann", `helm template shop ./chart | radial validate - -e production
 			radial catalog -e production -o schema > schema.json
 			helm template shop ./chart | radial validate - --schema schema.json`)
+		const compare = " | radial validate - -n shop --release shop --fail-on-loss"
+		g.take("helm template shop ./chart -n shop" + compare)
+		renamed := g.as("ann", "! (helm template shop ./chart -n shop | sed 's/\\bdb\\b/orders/g'"+compare+") 2>&1")
+		if !strings.Contains(renamed, "continues: db") {
+			g.t.Errorf("a renamed Recipe is not named:\n%s", renamed)
+		}
 	}},
 	{"dashboard embed-the-graph", func(g guides) { g.inspect("production-shop", "shop") }},
 	{"watch-and-isolate", func(g guides) {

@@ -29,6 +29,9 @@ type Finding struct {
 
 // String returns the finding with its place.
 func (f Finding) String() string {
+	if f.Document == 0 { // The input lacks the object.
+		return fmt.Sprintf("%s %s: %s %s", f.Kind, f.Name, f.Field, f.Message)
+	}
 	place := fmt.Sprint("document ", f.Document)
 	if f.Source != "" {
 		place += ", " + f.Source
@@ -44,6 +47,8 @@ type Report struct {
 	Environments []string  `json:"environments"`
 	Errors       []Finding `json:"errors"`
 	Warnings     []Finding `json:"warnings"`
+	// Release is set if the input was compared with one.
+	Release *Comparison `json:"release,omitempty"`
 }
 
 // Options says what objects are checked against.
@@ -53,6 +58,8 @@ type Options struct {
 	Server *Server
 	// Namespace is that of the objects that name none. It may be empty.
 	Namespace string
+	// Release is nil unless the input is all that a release will have. It requires Server.
+	Release *Release
 }
 
 type checker struct {
@@ -77,6 +84,11 @@ func Check(ctx context.Context, objects []Object, o Options) (Report, error) {
 	for _, object := range objects {
 		if err := c.check(ctx, object); err != nil {
 			return c.report, fmt.Errorf("cannot check %s %q: %w", object.GetKind(), object.GetName(), err)
+		}
+	}
+	if c.Release != nil {
+		if err := c.compareRelease(ctx); err != nil {
+			return c.report, fmt.Errorf("cannot compare the input with release %s: %w", c.Release.Name, err)
 		}
 	}
 	return c.report, nil

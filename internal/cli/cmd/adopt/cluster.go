@@ -24,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/platform/unsupported"
@@ -73,7 +74,7 @@ func (c *adoptCluster) objects(kind, namespace string) dynamic.ResourceInterface
 
 // listPermitted lists the objects of a kind in one namespace or in all. If the user may not, it records the consequence and returns nil.
 func listPermitted[T any](ctx context.Context, c *adoptCluster, kind, namespace, selector, consequence string) ([]T, error) {
-	items, err := listAs[T](ctx, c.objects(kind, namespace), selector)
+	items, err := kube.ListAs[T](ctx, c.objects(kind, namespace), selector)
 	if apierrors.IsForbidden(err) {
 		c.unread = append(c.unread, fmt.Sprintf("you may not list %ss, so %s", kind, consequence))
 		return nil, nil
@@ -88,20 +89,6 @@ func describeScope(namespace string) string {
 		return "all namespaces"
 	}
 	return "namespace " + namespace
-}
-
-func listAs[T any](ctx context.Context, objects dynamic.ResourceInterface, selector string) ([]T, error) {
-	list, err := objects.List(ctx, metav1.ListOptions{LabelSelector: selector})
-	if err != nil {
-		return nil, err
-	}
-	items := make([]T, len(list.Items))
-	for i, item := range list.Items {
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &items[i]); err != nil {
-			return nil, fmt.Errorf("cannot decode %s %s: %w", item.GetKind(), item.GetName(), err)
-		}
-	}
-	return items, nil
 }
 
 // read returns the workloads, Services and Recipes of a namespace.
@@ -128,7 +115,7 @@ func (c *adoptCluster) read(ctx context.Context, name string) (adopt.Namespace, 
 
 // readAll returns the cluster's namespaces, sorted by name, and their workloads, Services and Recipes.
 func (c *adoptCluster) readAll(ctx context.Context) ([]corev1.Namespace, map[string]adopt.Namespace, error) {
-	namespaces, err := listAs[corev1.Namespace](ctx, c.objects("Namespace", ""), "")
+	namespaces, err := kube.ListAs[corev1.Namespace](ctx, c.objects("Namespace", ""), "")
 	if err != nil {
 		return nil, nil, fmt.Errorf("cannot list the namespaces, so select one with -n: %w", err)
 	}
@@ -192,7 +179,7 @@ func (c *adoptCluster) readObjects(ctx context.Context, name string) (ns adopt.N
 // readNeighbors reads the Services of all namespaces, and the other objects of those that a namespace's addresses lead to. Most members of
 // a team may read none of them, so a note names only an address that is affected.
 func (c *adoptCluster) readNeighbors(ctx context.Context, ns *adopt.Namespace, o adopt.Options) error {
-	services, err := listAs[corev1.Service](ctx, c.objects("Service", metav1.NamespaceAll), "")
+	services, err := kube.ListAs[corev1.Service](ctx, c.objects("Service", metav1.NamespaceAll), "")
 	if apierrors.IsForbidden(err) {
 		ns.NeighborsUnknown = true
 		return nil

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -9,13 +10,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/kube"
+	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/validation"
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
+	"github.com/radial-project/radial/internal/services/descriptor"
 )
 
 const validateHelp = `Check Kubernetes objects in YAML, such as the output of helm template. Use - as FILE to read
@@ -25,6 +30,10 @@ Each mistake is printed with its document and its field, and makes the command f
 not. There is one for a Recipe that comes after its workload, such as in a later sync wave, for a key
 that secretKeys lacks, and for a serviceName that hides a variable such as DB_PORT.
 
+With --release, the input must be the whole release. It is compared with the Recipes that Helm, Argo CD
+or Flux has deployed under that name, which are read from the cluster. A warning names each that the
+input drops, renames without continues, or points at another database. --fail-on-loss makes those fail.
+
 Without -e, the environment is the one that the object or its namespace's team names, or else the
 current one, or else default, or else each one that you may read. With --schema, the command needs
 no server, and applies only what radial catalog -o schema has exported.
@@ -33,13 +42,15 @@ For a .bicep file, a .bicepparam file or an ARM JSON template, have the control 
 list the resources that it would deploy. This is the same as radial deploy --validate-only. To check
 Bicep without a server, use radial bicep lint.
 
-A manifest of resource types is checked without a server. Only radial resource-type create checks its
-x-kubernetes-validations, and whether existing resources fit.`
+The descriptor of a service, and a manifest of resource types, are checked without a server. Only radial
+resource-type create checks x-kubernetes-validations, and whether existing resources fit.`
 
 // validateOptions are the flags of radial validate.
 type validateOptions struct {
 	deployOptions
-	schema, namespace string
+	schema, release string
+	failOnLoss      bool
+	cluster         cmdutil.KubernetesFlags
 }
 
 // NewValidateCommand returns radial validate.
@@ -48,6 +59,7 @@ func NewValidateCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "validate FILE", Short: "Check a rendered chart or a template without deploying it", Long: validateHelp, Args: cobra.ExactArgs(1),
 		Example: `  helm template . | radial validate - -e production
+  helm template shop . -n shop | radial validate - -n shop --release shop --fail-on-loss
   helm template . | radial validate - --schema recipes.schema.json
   radial validate app.bicep -p replicas=3`,
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c, f, args[0]) },
@@ -55,8 +67,12 @@ func NewValidateCommand(f *cmdutil.Factory) *cobra.Command {
 	o.addTargetFlags(f, c)
 	c.Flag("environment").Usage = "environment to check Recipes against, or to pass as a template's \"environment\" parameter"
 	c.Flags().StringVar(&o.schema, "schema", "", "`file` from radial catalog -o schema, to check Recipes against in place of a server")
-	c.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace of the Kubernetes objects that name none")
+	c.Flags().StringVarP(&o.cluster.Namespace, "namespace", "n", "", "namespace of the Kubernetes objects that name none")
 	f.CompleteFlag(c, "namespace", nil) // The namespace may be in any cluster.
+	c.Flags().StringVar(&o.release, "release", "", "`name` of the Helm release, Argo CD Application or Flux object to compare the input with")
+	f.CompleteFlag(c, "release", nil)
+	c.Flags().BoolVar(&o.failOnLoss, "fail-on-loss", false, "with --release, fail if a Recipe is dropped, renamed or gets another database")
+	o.cluster.Add(f, c)
 	return c
 }
 
@@ -76,8 +92,11 @@ func (o validateOptions) run(c *cobra.Command, f *cmdutil.Factory, file string) 
 	if manifest.IsManifest(o.Text) {
 		return o.checkTypes(c, f.Term, file)
 	}
+	if descriptor.IsDescriptor(o.Text) {
+		return o.checkDescriptors(c, f.Term, file)
+	}
 	if !validation.IsManifest(o.Text) {
-		if err := refuseFlags(c, "a template", "schema", "namespace"); err != nil {
+		if err := refuseFlags(c, "a template", "schema", "namespace", "release", "fail-on-loss"); err != nil {
 			return err
 		}
 		return runDeploy(c.Context(), f, file, o.deployOptions)
@@ -108,7 +127,10 @@ func refuseFlags(c *cobra.Command, what string, names ...string) error {
 
 // against returns what Kubernetes objects are checked against.
 func (o validateOptions) against(c *cobra.Command, f *cmdutil.Factory) (against validation.Options, err error) {
-	against.Namespace = o.namespace
+	against.Namespace = o.cluster.Namespace
+	if o.failOnLoss && o.release == "" || c.Flags().Changed("release") && o.release == "" {
+		return against, exit.Usagef("there is no release to compare with: name it with --release")
+	}
 	if err := refuseFlags(c, "Kubernetes objects", "parameters", "parameters-file", "application", "name", "move"); err != nil {
 		return against, err
 	}
@@ -121,7 +143,7 @@ func (o validateOptions) against(c *cobra.Command, f *cmdutil.Factory) (against 
 		if against.Schema, err = validation.ParseSchema(text); err != nil {
 			return against, input.InvalidFile(o.schema, err)
 		}
-		return against, refuseFlags(c, "--schema", "environment", "group")
+		return against, refuseFlags(c, "--schema", "environment", "group", "release")
 	}
 
 	cp, err := f.Connect()
@@ -131,8 +153,32 @@ func (o validateOptions) against(c *cobra.Command, f *cmdutil.Factory) (against 
 	if against.Schema, err = validation.CRDSchema(); err != nil {
 		return against, err
 	}
+	if o.release != "" {
+		if against.Release, err = o.deployedRelease(f); err != nil {
+			return against, err
+		}
+	}
 	against.Server, err = validation.NewServer(c.Context(), cp.Names, o.Group, c.Flag("environment").Value.String())
 	return against, err
+}
+
+func (o validateOptions) deployedRelease(f *cmdutil.Factory) (*validation.Release, error) {
+	o.cluster.PreferDevelopmentCluster(f)
+	clients, err := o.cluster.Clients("read the Recipes of release " + o.release + " from")
+	if err != nil {
+		return nil, err
+	}
+	objects, err := clients.Dynamic()
+	if err != nil {
+		return nil, err
+	}
+
+	release := &validation.Release{Name: o.release, List: func(ctx context.Context, namespace string) ([]radapp.Recipe, error) {
+		recipes, err := kube.ListAs[radapp.Recipe](ctx, objects.Resource(cmdutil.RecipesGVR).Namespace(namespace), "")
+		return recipes, pods.Explain(err, "list", "recipes", namespace)
+	}}
+	release.Namespace, err = o.cluster.SelectedNamespace()
+	return release, err
 }
 
 func (o validateOptions) show(term *ui.Terminal, report validation.Report) error {
@@ -153,8 +199,19 @@ func (o validateOptions) show(term *ui.Terminal, report validation.Report) error
 	if len(report.Errors) == 0 {
 		fmt.Fprintf(&text, "Found no mistake in %s.\n", checked)
 	}
-	if err := term.Show(ui.View{Data: report, Text: text.String()}); err != nil || len(report.Errors) == 0 {
-		return err
+	if r := report.Release; r != nil {
+		fmt.Fprintf(&text, "Compared the input with %s of release %s in namespace %s.\n", ui.Pluralize(r.Recipes, "deployed Recipe"), r.Name,
+			strings.Join(r.Namespaces, " and "))
 	}
-	return fmt.Errorf("found %s in %s", ui.Pluralize(len(report.Errors), "mistake"), checked)
+
+	switch err := term.Show(ui.View{Data: report, Text: text.String()}); {
+	case err != nil:
+		return err
+	case len(report.Errors) > 0:
+		return fmt.Errorf("found %s in %s", ui.Pluralize(len(report.Errors), "mistake"), checked)
+	case o.failOnLoss && report.Release.Changes > 0:
+		return fmt.Errorf("the input drops or replaces %s of release %s: see the warnings", ui.Pluralize(report.Release.Changes, "Recipe"),
+			o.release)
+	}
+	return nil
 }

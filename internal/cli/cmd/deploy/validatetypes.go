@@ -14,7 +14,7 @@ import (
 
 // checkTypes checks a manifest of resource types. It ignores -e and -g, so that one command line can check every file of a folder.
 func (o validateOptions) checkTypes(c *cobra.Command, term *ui.Terminal, file string) error {
-	if err := refuseFlags(c, "a manifest of types", "parameters", "parameters-file", "application", "name", "move"); err != nil {
+	if err := refuseFlags(c, "a manifest of types", "parameters", "parameters-file", "application", "name", "move", "release"); err != nil {
 		return err
 	}
 
