@@ -19,8 +19,8 @@ type Problem struct{ Reason, Message, NextStep string }
 // IgnoredAnnotations finds the mistakes that the controller cannot report, because it never sees them: a misspelled
 // prefix, or an annotation in the wrong part of the manifest.
 func IgnoredAnnotations(w *workload.Workload) (all []Problem) {
-	if radapp.Rendered(w.Annotations) {
-		return nil
+	if w.Annotations[radapp.AnnotationOwner] != "" {
+		return nil // Radial has created it. Recipes for Radius label their pods with the names of these annotations.
 	}
 	if owner := metav1.GetControllerOf(w); owner != nil && owner.Kind == workload.CronJob.Name {
 		return nil // The mistake is reported once, for the CronJob.

@@ -21,3 +21,12 @@ func TestLabelsOfARecipeAreNoMisplacedAnnotations(t *testing.T) {
 		}
 	}
 }
+
+func TestLabelsOfAnObjectThatRadialHasCreatedAreNoMistakes(t *testing.T) {
+	o := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "apps/v1", "kind": "Deployment"}}
+	o.SetLabels(map[string]string{"radapp.io/application": "shop"})
+	o.SetAnnotations(map[string]string{"radapp.io/resource-id": "/planes/radius/local/resourceGroups/g/providers/Acme.Data/caches/c"})
+	if got := IgnoredAnnotations(workload.Of(o)); len(got) > 0 {
+		t.Errorf("got %v, want no problem", got)
+	}
+}
