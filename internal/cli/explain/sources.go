@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -83,13 +84,13 @@ func (p *remotePlane) Operations(ctx context.Context, id core.ID, limit int) ([]
 }
 
 // Log implements [diagnose.Plane].
-func (p *remotePlane) Log(ctx context.Context, operation string) (lines []string, _ error) {
+func (p *remotePlane) Log(ctx context.Context, operation string) (lines []step.Line, _ error) {
 	if p.err != nil {
 		return nil, p.err
 	}
 	messages, err := p.api.Messages(ctx, operation, 0, false)
 	for _, m := range messages {
-		lines = append(lines, m.Text)
+		lines = append(lines, step.Line{Text: m.Text, Event: m.Event})
 	}
 	return lines, err
 }

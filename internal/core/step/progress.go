@@ -1,6 +1,8 @@
 package step
 
 import (
+	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 )
@@ -49,17 +51,35 @@ func Progress(line string) string {
 	return ""
 }
 
-// CurrentWait returns the line of a log that says what its run is waiting for, or "" if the run has taken a step since its last wait.
-func CurrentWait(log []string) string {
+// Line is a line of an operation's log. Event is the JSON with which a deployment or a stack reports one of its steps, or nil.
+type Line struct {
+	Text  string
+	Event json.RawMessage
+}
+
+// CurrentWait returns the line of a log that says what its run is waiting for, or "". Steps with events run beside each other, so that is
+// the latest wait of one that has not ended, or else the start of the latest such step. Any other wait ends with the next line.
+func CurrentWait(log []Line) string {
+	var running string
+	reported, hasContinued := map[string]bool{}, false
 	for _, line := range slices.Backward(log) {
-		if Progress(line) != "" {
-			return line
+		var e struct{ Deployment, Symbol, ID, Operation, State string }
+		hasStep := json.Unmarshal(line.Event, &e) == nil && e.Operation != "Stack" // The phases of a stack never report their end.
+		step := e.Deployment + "/" + cmp.Or(e.Symbol, e.ID)
+		switch {
+		case line.Text == OnlyWaits, isWarning(line.Text):
+			continue
+		case !hasStep && !hasContinued && Progress(line.Text) != "":
+			return line.Text
+		case !hasStep, reported[step]:
+		case e.State == "Running" && Progress(line.Text) != "":
+			return line.Text
+		case e.State == "Running":
+			running = cmp.Or(running, line.Text)
 		}
-		if line != OnlyWaits && !isWarning(line) {
-			break
-		}
+		reported[step], hasContinued = true, true
 	}
-	return ""
+	return running
 }
 
 func isWarning(line string) bool {

@@ -40,6 +40,32 @@ func TestAWaitIsCurrentUntilTheNextStep(t *testing.T) {
 		"a later step":          {[]string{wait, OnlyWaits, "continuing", apply}, ""},
 		"a wait with no reason": {[]string{"fetching registry.example/recipes/postgresql", apply, OnlyWaits}, ""},
 	} {
+		var log []Line
+		for _, text := range c.log {
+			log = append(log, Line{Text: text})
+		}
+		if got := CurrentWait(log); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAWaitOfAStepIsCurrentUntilThatStepEnds(t *testing.T) {
+	event := func(symbol, state, text string) Line {
+		return Line{text, []byte(`{"operation":"Create","symbol":"` + symbol + `","state":"` + state + `"}`)}
+	}
+	waits, ready := event("door", "Running", "door: not ready: no address"), event("door", "Succeeded", "door is ready")
+	starts, ends := event("web", "Running", "applying web"), event("web", "Succeeded", "web is ready")
+	phase := Line{"deploying", []byte(`{"operation":"Stack","symbol":"deploying","state":"Running"}`)}
+	for name, c := range map[string]struct {
+		log  []Line
+		want string
+	}{
+		"another step starts":     {[]Line{waits, starts}, waits.Text},
+		"another step ends":       {[]Line{starts, waits, ends, {Text: "continuing"}}, waits.Text},
+		"the wait ends":           {[]Line{phase, starts, waits, ends, ready}, ""},
+		"a step without a reason": {[]Line{starts, waits, ready}, starts.Text},
+	} {
 		if got := CurrentWait(c.log); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/runtime/redact"
@@ -274,6 +275,10 @@ func (m *reportedRemoval) run(ctx context.Context, d *deleter) error {
 			e.Operation = "Detach"
 		}
 		r.Emit(e)
+	}, func(line string) {
+		wait := e
+		wait.Reason, wait.Text = step.NotReady, line
+		r.Emit(wait)
 	})
 
 	m.out.Note = ""

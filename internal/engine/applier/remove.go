@@ -106,17 +106,17 @@ func (a *Applier) Remove(ctx context.Context, q RemoveRequest) (waiting bool, er
 	}
 
 	var logMu sync.Mutex
-	log := func(m *removal, v deletion.Verdict) {
+	log := func(line string) {
 		if q.Log != nil {
 			logMu.Lock()
 			defer logMu.Unlock()
-			q.Log(v.Describe(m.name))
+			q.Log(line)
 		}
 	}
 
 	d.r.rec = startRecorder(ctx, q.Record, cancel)
 	d.each(runCtx, func(ctx context.Context, i int) error {
-		err := d.settle(ctx, d.list[i], func(v deletion.Verdict) { log(d.list[i], v) })
+		err := d.settle(ctx, d.list[i], func(v deletion.Verdict) { log(v.Describe(d.list[i].name)) }, log)
 		if err == nil {
 			d.r.rec.drop(q.Outputs[i].ID)
 		}
@@ -148,7 +148,7 @@ func (a *Applier) Remove(ctx context.Context, q RemoveRequest) (waiting bool, er
 			return false, context.Cause(ctx)
 		}
 		if m.skipped {
-			log(m, neededByPostponed(q.Cause))
+			log(neededByPostponed(q.Cause).Describe(m.name))
 		}
 	}
 	return false, nil

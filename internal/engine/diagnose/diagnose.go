@@ -23,6 +23,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
@@ -47,7 +48,7 @@ type Plane interface {
 	// Operations returns the latest operations of a resource, newest first.
 	Operations(ctx context.Context, id core.ID, limit int) ([]arm.Operation, error)
 	// Log returns the lines of an operation's log.
-	Log(ctx context.Context, operation string) ([]string, error)
+	Log(ctx context.Context, operation string) ([]step.Line, error)
 }
 
 // Cluster reads the objects of a cluster. The Target of the Kubernetes extension implements it.

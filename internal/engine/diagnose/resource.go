@@ -289,7 +289,7 @@ func (q *inquiry) describeProgress(ctx context.Context, op arm.Operation) string
 		return fmt.Sprintf("it has waited %s for a worker", age(op.StartTime))
 	}
 	progress := fmt.Sprintf("it has run for %s", age(op.StartTime))
-	log, err := read(ctx, q, "log "+op.Name, func(ctx context.Context) ([]string, error) { return q.Plane.Log(ctx, op.Name) })
+	log, err := read(ctx, q, "log "+op.Name, func(ctx context.Context) ([]steps.Line, error) { return q.Plane.Log(ctx, op.Name) })
 	if err != nil {
 		q.skip("the log of operation " + op.Name + ": " + err.Error())
 	} else if wait := steps.CurrentWait(log); wait != "" {

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/workloadtest"
 )
@@ -50,8 +51,8 @@ func (p plane) Operations(_ context.Context, id core.ID, _ int) ([]arm.Operation
 	return p[id.Name()].operations, nil
 }
 
-func (plane) Log(context.Context, string) ([]string, error) {
-	return []string{"waiting for the server", "waiting only for objects to become ready"}, nil
+func (plane) Log(context.Context, string) ([]step.Line, error) {
+	return []step.Line{{Text: "waiting for the server"}, {Text: step.OnlyWaits}}, nil
 }
 
 func objectID(group, kind, name string) core.ID {

@@ -119,6 +119,8 @@ type Ref struct {
 	Claims *Claims `json:"claims,omitempty"`
 	// Version makes Delete fail with [ErrChanged] unless the resource is still as a [Finding] saw it. It is never stored.
 	Version string `json:"-"`
+	// Hooks let Delete report what blocks it. They are never stored.
+	Hooks WaitHooks `json:"-"`
 	// ConfigID is the result of [Target.ConfigID] when the resource was created, or empty if unknown.
 	ConfigID string `json:"configId,omitempty"`
 	// Unverified makes Delete match by name alone, for callers that know neither the UID nor the owner.

@@ -506,6 +506,22 @@ func TestDeletionRetriesWithBackoff(t *testing.T) {
 	}
 }
 
+func TestDeletionThatHasTimedOutIsNotAwaitedAgain(t *testing.T) {
+	b := newFixture(t)
+	b.must(templateOf("a", "b:a", "c"))
+	waits := 0
+	b.w.refuse = func(call string) error {
+		if call != "delete b" {
+			return nil
+		}
+		waits++
+		return core.Errorf(extension.CodeNotReady, "b is blocked by its finalizers")
+	}
+	if out := b.update(templateOf()); !core.IsCode(out.Failure, stack.CodeUnmanage) || waits != 1 || managed(out.Record) != "a b" {
+		t.Errorf("got %v after %d waits, and the stack manages %q; want a failure after one, and a b", out.Failure, waits, managed(out.Record))
+	}
+}
+
 func TestUndeletableResourcesStayManaged(t *testing.T) {
 	b := newFixture(t)
 	b.must(templateOf("a", "b:a", "c"))

@@ -42,16 +42,19 @@ func (r *run) unmanage(ctx context.Context, obsolete []Managed, action Action) (
 		}
 		r.release(done, action)
 		pending = remaining
+		// Another pass would wait as long again, and leaving the resource out would delete what it depends on.
+		timedOut := slices.ContainsFunc(pending, func(m Managed) bool { return hasTimedOut(*m.Error) })
 		if len(done) > 0 && len(pending) > 0 {
 			if err := r.save(ctx, StateUnmanage); err != nil {
 				return false, nil, err
 			}
-			if pass == 1 || pass > first { // A resumed pass may report deletions from before it was parked, which are not progress.
+			// A resumed pass may report deletions from before it was parked, which are not progress.
+			if !timedOut && (pass == 1 || pass > first) {
 				idle = 0
 				continue
 			}
 		}
-		if idle++; len(pending) == 0 || idle >= r.o.Passes || !anyRetryable(pending) {
+		if idle++; len(pending) == 0 || idle >= r.o.Passes || timedOut || !anyRetryable(pending) {
 			if done, pending = r.abandon(pending); len(done) == 0 {
 				break
 			}
@@ -155,6 +158,11 @@ func (r *run) startingPass(action Action) int {
 		}
 	}
 	return last
+}
+
+// hasTimedOut reports whether a deletion has waited in vain for an object to go.
+func hasTimedOut(e core.Error) bool {
+	return e.Code == extension.CodeNotReady || slices.ContainsFunc(e.Details, hasTimedOut)
 }
 
 // anyRetryable reports whether a retry might succeed for at least one resource.

@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/request/quota"
 	"github.com/radial-project/radial/internal/controlplane/view/topology"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/store"
@@ -206,7 +207,7 @@ func (p explainedPlane) Operations(ctx context.Context, id core.ID, limit int) (
 }
 
 // Log implements [diagnose.Plane].
-func (p explainedPlane) Log(ctx context.Context, operation string) (lines []string, _ error) {
+func (p explainedPlane) Log(ctx context.Context, operation string) (lines []step.Line, _ error) {
 	first, err := p.Store.Messages(ctx, operation, 0, deployment.LogBatch)
 	if err != nil {
 		return nil, err
@@ -215,8 +216,8 @@ func (p explainedPlane) Log(ctx context.Context, operation string) (lines []stri
 		if err != nil {
 			return nil, err
 		}
-		text, _ := deployment.SplitLine(m.Text)
-		lines = append(lines, text)
+		text, event := deployment.SplitLine(m.Text)
+		lines = append(lines, step.Line{Text: text, Event: event})
 	}
 	return lines, nil
 }

@@ -17,6 +17,26 @@ import (
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
+func TestBlockedDeletionReportsItsFinalizers(t *testing.T) {
+	b := newFixture(t, Options{})
+	r := configMap("held", nil)
+	r.Properties["metadata"].(map[string]any)["finalizers"] = []any{"example.com/a"}
+	ref, reported := b.apply(r).Ref, ""
+	ref.Hooks.OnProgress = func(text string) {
+		reported = text
+		_, err := b.client.CoreV1().ConfigMaps(b.namespace).Patch(t.Context(), "held", types.JSONPatchType,
+			[]byte(`[{"op":"remove","path":"/metadata/finalizers"}]`), metav1.PatchOptions{})
+		if err != nil {
+			t.Error(err)
+		}
+	}
+
+	err := b.target.Delete(wait.Context(t), ref)
+	if err != nil || !strings.Contains(reported, b.namespace+"/held") || !strings.Contains(reported, "example.com/a") {
+		t.Errorf("got %v after the report %q, want a deletion that names the object and its finalizer", err, reported)
+	}
+}
+
 func TestDeleteTimeoutNamesFinalizers(t *testing.T) {
 	b := newFixture(t, Options{})
 	c, err := New("local", clustertest.Start(t).Config, Options{DeleteTimeout: time.Millisecond})

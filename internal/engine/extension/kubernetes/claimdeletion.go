@@ -124,7 +124,9 @@ func (t *Target) deleteSet(ctx context.Context, a objectHandle, ref extension.Re
 		return err
 	}
 	for _, claim := range deleted {
-		if err := t.waitDeleted(ctx, t.claimHandle(claim), nil, claim.UID); err != nil {
+		handle := t.claimHandle(claim)
+		handle.hooks = ref.Hooks
+		if err := t.waitDeleted(ctx, handle, nil, claim.UID); err != nil {
 			return err
 		}
 	}

@@ -46,6 +46,7 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 		}
 		ref.UID = string(live.GetUID())
 	}
+	a.hooks = ref.Hooks
 	if isStatefulSet(a.gvk) {
 		return t.deleteSet(ctx, a, ref)
 	}

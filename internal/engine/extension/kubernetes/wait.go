@@ -134,6 +134,9 @@ func (t *Target) waitsForConsumer(ctx context.Context, a objectHandle, o *unstru
 	return err == nil && core.StringAt(class.Object, "volumeBindingMode") == "WaitForFirstConsumer"
 }
 
+// ordinaryDeletion is how long a deletion may take before its blockers are reported. Most finalizers are removed sooner.
+const ordinaryDeletion = 5 * time.Second
+
 // waitDeleted waits until the object with the given UID no longer exists. o is its last known state, or nil. On
 // timeout, the error names what blocks the deletion.
 func (t *Target) waitDeleted(ctx context.Context, a objectHandle, o *unstructured.Unstructured, uid types.UID) error {
@@ -148,13 +151,20 @@ func (t *Target) waitDeleted(ctx context.Context, a objectHandle, o *unstructure
 	ctx, cancel := context.WithTimeoutCause(ctx, t.c.o.DeleteTimeout, errDeleteTimeout)
 	defer cancel()
 	last := o
-	err := t.watchUntil(ctx, a, o, func(seen *unstructured.Unstructured) (bool, error) {
+	isGone := func(seen *unstructured.Unstructured) (bool, error) {
 		if seen != nil && seen.GetUID() == uid {
 			last = seen
 			return false, nil
 		}
 		return true, nil
-	})
+	}
+	quiet, endQuiet := context.WithTimeout(ctx, ordinaryDeletion)
+	defer endQuiet()
+	err := t.watchUntil(quiet, a, o, isGone)
+	if err != nil && quiet.Err() != nil && ctx.Err() == nil {
+		a.hooks.Progress(a.description + " is being deleted, but is blocked by " + cmp.Or(deletionBlockers(last), "its grace period"))
+		err = t.watchUntil(ctx, a, last, isGone)
+	}
 	if err == nil || ctx.Err() == nil {
 		return err
 	}
