@@ -41,6 +41,8 @@ func TestInitWritesAWorkingTypeAndOverwritesNothing(t *testing.T) {
 		e.wantWorking()
 	}
 	e := newScaffoldFolder(t)
+	e.radial(0, "recipe.bicep' --lock-parameter generated\n", "resource-type", "init", "Acme.Messaging/topics", "--folder", e.dir)
+	e = newScaffoldFolder(t)
 	e.write("recipe.test.yaml", "mine")
 	e.radial(1, "nothing was written", "resource-type", "init", "Acme.Messaging/topics", "--folder", e.dir)
 	if files, _ := os.ReadDir(e.dir); len(files) != 1 {

@@ -66,6 +66,8 @@ type Scaffold struct {
 	Files []File
 	// Notes says what the user must know or complete.
 	Notes []string
+	// Internal names the parameters of the recipe that no team should set.
+	Internal []string
 }
 
 // data is the input of the templates.
@@ -191,6 +193,9 @@ func (d data) render(kind string) (s Scaffold, err error) {
 			return s, err
 		}
 		s.Files = append(s.Files, File{file[0], []byte(filler.Replace(string(text)))})
+	}
+	if kind == "plain" && d.Recipe() == BicepFile {
+		s.Internal = []string{"generated"}
 	}
 	if _, err := manifest.Parse(s.Files[0].Content); err != nil {
 		return s, fmt.Errorf("the type would be invalid: %w", err)

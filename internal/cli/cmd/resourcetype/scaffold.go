@@ -49,10 +49,14 @@ func (s *scaffoldFlags) write(f *cmdutil.Factory, o scaffold.Options, files scaf
 	_, name, _ := strings.Cut(o.Type, "/")
 	dir := cmp.Or(s.folder, name)
 	path := func(name string) string { return shellWord(filepath.Join(dir, name)) }
+	locks := ""
+	for _, name := range files.Internal {
+		locks += " --lock-parameter " + name
+	}
 	return writeFiles(f, dir, files, fmt.Sprintf("Edit the recipe, and then offer the type:\n  radial recipe test %s\n"+
-		"  radial resource-type create -f %s\n  radial recipe register default --resource-type %s --template-path %s\n"+
+		"  radial resource-type create -f %s\n  radial recipe register default --resource-type %s --template-path %s%s\n"+
 		"Outside developer mode, add --publish HOST/REPOSITORY:TAG to the last command.\n",
-		path(""), path(scaffold.ManifestFile), o.Type, path(o.Recipe())))
+		path(""), path(scaffold.ManifestFile), o.Type, path(o.Recipe()), locks))
 }
 
 // copyBundled copies a bundled recipe, and prints the commands that put the copy in its place. resourceType may be empty.
