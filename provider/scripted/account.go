@@ -335,6 +335,9 @@ func (a *Account) applyAndSave(c Call) (Answer, error) {
 	return answer, a.save()
 }
 
+// serviceWithTakenBucket names a service whose bucket somebody else holds, so that a person can see a refusal.
+const serviceWithTakenBucket = "bucket-is-taken"
+
 func (a *Account) apply(c Call) (Answer, error) {
 	r, st := c.Request, &a.state
 	newResource := func() *resource {
@@ -373,6 +376,8 @@ func (a *Account) apply(c Call) (Answer, error) {
 		b := st.Buckets[c.Bucket.Name]
 		created := b == nil
 		switch {
+		case created && r.Subject.Service == serviceWithTakenBucket:
+			return Answer{}, provider.Taken(c.Bucket.Name)
 		case created:
 			b = newResource()
 			st.Buckets[c.Bucket.Name] = b
