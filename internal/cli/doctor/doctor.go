@@ -145,6 +145,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.recordError("deleted servers and PVCs", e.checkMissingData(ctx))
 		e.recordError("expiring data", e.checkExpiring(ctx))
 		e.noteKeepData()
+		e.noteUnexamined(ctx)
 	}
 	if e.serverUsable && clusterUsable {
 		e.recordError("teams", e.checkTeams(ctx))

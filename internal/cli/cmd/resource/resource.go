@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -22,6 +23,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
+
+const deploymentType = "Microsoft.Resources/deployments"
 
 // NewCommand returns radial resource.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
@@ -53,6 +56,9 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 			}
 			t := ui.NewTable("RESOURCE", "TYPE", "ENVIRONMENT", "STATE", "APPLICATION").WithWide("GROUP", "OWNER")
 			for _, r := range all {
+				if len(args) == 0 && strings.EqualFold(r.Type, deploymentType) { // It is only the record of a run.
+					continue
+				}
 				t.Add(r.Name, r.Type, environments[r.ID], ui.State(r),
 					ui.NameFromID(core.StringAt(r.Properties, "application")), ui.GroupFromID(r.ID), ui.OwnerText(r.Owner))
 			}
