@@ -35,6 +35,10 @@
       text: >-
         An undo of a rollout after which a resource is not ready ends as `UndoFailed`, where it was `Undone` with `failures`. An undo also
         cancels a write that only waits for its pods with the rollout's change, and then finishes that write's work.
+    - topic: scripts
+      text: >-
+        While Recipes use a type, [a new API version](guides/offer-a-type.md#change-a-type) becomes its default only through `defaultApiVersion`,
+        and with `--force` if their resources would fail or change. Without a type, the table of `radial resource list` omits deployments.
 
 - commit: "2bba977b"
   name: "0.6.0"
