@@ -20,10 +20,14 @@ func (e *examination) noteUnexamined(ctx context.Context) {
 		return slices.ContainsFunc(found, func(r arm.Resource) bool { return r.Owner == nil })
 	}
 
-	if t, err := e.api.Type(ctx, diagnose.TypeService); err == nil && exists(t.Name, t.APIVersion) {
-		e.note("services were not examined: run radial services list")
-	}
 	if exists(stack.Type, client.APIVersionStacks) {
 		e.note("the stacks that commands have applied were not examined: run radial stack list")
+	}
+	services, err := e.api.Type(ctx, diagnose.TypeService)
+	if err != nil { // Services are not enabled.
+		return
+	}
+	if exists(services.Name, services.APIVersion) {
+		e.note("services were not examined: run radial services list")
 	}
 }

@@ -103,7 +103,7 @@ func (c *checker) compareNamespace(ctx context.Context, namespace string, deploy
 			c.report.Release.Recipes++
 		}
 		namesake := slices.IndexFunc(input, func(d declared) bool { return d.object.GetName() == recipe.Name })
-		if recipe.Status.Resource == "" || !isOwn && namesake < 0 {
+		if recipe.Status.Resource == "" || (!isOwn && namesake < 0) {
 			continue
 		}
 		env, err := c.Server.environment(ctx, recipe.Status.Environment)
@@ -180,7 +180,7 @@ func (r replaced) approval(levels ...string) string {
 
 func (r replaced) isRetained() bool {
 	return recipespec.HasPolicyRetain(r.Recipe) ||
-		r.environment != nil && core.StringAt(r.environment.Properties, "deletionPolicy") == radapp.DeletionPolicyRetain
+		(r.environment != nil && core.StringAt(r.environment.Properties, "deletionPolicy") == radapp.DeletionPolicyRetain)
 }
 
 func (c *checker) warnOfOtherDatabase(r replaced, next declared) {

@@ -16,7 +16,8 @@ import (
 func compared(t *testing.T, approval, metadata, spec string, input ...string) string {
 	t.Helper()
 	var deployed radapp.Recipe
-	err := yaml.Unmarshal([]byte(`{metadata: {name: db, namespace: shop, `+metadata+`}, spec: {type: Radius.Data/postgreSqlDatabases, `+spec+`},
+	err := yaml.Unmarshal([]byte(`{metadata: {name: db, namespace: shop, `+metadata+`},
+		spec: {type: Radius.Data/postgreSqlDatabases, `+spec+`},
 		status: {resource: /r/db, environment: /e/production, defaults: {namespace: shop, environment: /e/production}}}`), &deployed)
 	if err != nil {
 		t.Fatal(err)

@@ -44,7 +44,8 @@ func (s *system) wantOnlyANewImage(t *testing.T, cases []strategy, before map[st
 	for _, c := range cases {
 		o := c.object(s.ns)
 		must(t, s.user.Get(t.Context(), kube.ObjectKeyFromObject(o), o))
-		changes := slices.DeleteFunc(recipespec.Flatten(o).Differences(before[c.name]), func(p string) bool { return !strings.HasPrefix(p, "/spec/") })
+		changes := recipespec.Flatten(o).Differences(before[c.name])
+		changes = slices.DeleteFunc(changes, func(p string) bool { return !strings.HasPrefix(p, "/spec/") })
 		if len(changes) != 1 || !strings.HasSuffix(changes[0], "/image") || observe(o).marked {
 			t.Errorf("%s has the changes %v and the annotations %v, want only a new image", c.name, changes, o.GetAnnotations())
 		}

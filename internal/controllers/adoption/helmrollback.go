@@ -74,5 +74,6 @@ func (p *pass) searchRollbackTarget(ctx context.Context, release helmstorage.Rel
 // declares reports whether a ReplicaSet has the connections and all fields of a manifest, which lacks Kubernetes' defaults.
 func (w *Snapshot) declares(set *appsv1.ReplicaSet) bool {
 	return slices.Equal(workload.ParseIntent(w.Annotations).Connections, workload.ParseIntent(set.Annotations).Connections) &&
-		equality.Semantic.DeepDerivative(recipespec.Flatten(usersTemplate(w.Name, w.template)), recipespec.Flatten(usersTemplate(w.Name, &set.Spec.Template)))
+		equality.Semantic.DeepDerivative(recipespec.Flatten(usersTemplate(w.Name, w.template)),
+			recipespec.Flatten(usersTemplate(w.Name, &set.Spec.Template)))
 }

@@ -89,9 +89,9 @@ func (found defaultChanges) visit(path string, before, after *state, v any) {
 
 func (found defaultChanges) visitProperty(path string, before, after *state, object map[string]any, name string) {
 	change := DefaultChange{Path: path, Before: before.defaults(), After: after.defaults()}
-	change.Sensitive = before != nil && before.sensitiveBelow || after != nil && after.sensitiveBelow
+	change.Sensitive = (before != nil && before.sensitiveBelow) || (after != nil && after.sensitiveBelow)
 	value, isSet := object[name]
-	if isSet && !before.mayHaveDefaulted(value) || reflect.DeepEqual(change.Before, change.After) {
+	if (isSet && !before.mayHaveDefaulted(value)) || reflect.DeepEqual(change.Before, change.After) {
 		found.visit(path, before, after, value)
 		return
 	}
@@ -106,7 +106,7 @@ func (found defaultChanges) visitProperty(path string, before, after *state, obj
 // mayHaveDefaulted reports whether a value may be a default as a whole. It compares no secret. st may be nil.
 func (st *state) mayHaveDefaulted(v any) bool {
 	defaults := st.defaults()
-	return len(defaults) > 0 && (st.sensitive || !st.sensitiveBelow && hasValue(defaults, v))
+	return len(defaults) > 0 && (st.sensitive || (!st.sensitiveBelow && hasValue(defaults, v)))
 }
 
 // defaults returns the distinct values that a missing property gets. st may be nil.

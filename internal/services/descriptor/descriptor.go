@@ -126,10 +126,10 @@ func ParseAll(text []byte) (all []arm.ServiceDescriptor, _ error) {
 	}
 	for i, doc := range docs {
 		d, err := Parse(doc)
-		if err != nil && len(docs) > 1 {
-			return nil, fmt.Errorf("document %d: %w", i+1, err)
-		}
 		if err != nil {
+			if len(docs) > 1 {
+				err = fmt.Errorf("document %d: %w", i+1, err)
+			}
 			return nil, err
 		}
 		all = append(all, d)

@@ -128,7 +128,7 @@ func refuseFlags(c *cobra.Command, what string, names ...string) error {
 // against returns what Kubernetes objects are checked against.
 func (o validateOptions) against(c *cobra.Command, f *cmdutil.Factory) (against validation.Options, err error) {
 	against.Namespace = o.cluster.Namespace
-	if o.failOnLoss && o.release == "" || c.Flags().Changed("release") && o.release == "" {
+	if o.release == "" && (o.failOnLoss || c.Flags().Changed("release")) {
 		return against, exit.Usagef("there is no release to compare with: name it with --release")
 	}
 	if err := refuseFlags(c, "Kubernetes objects", "parameters", "parameters-file", "application", "name", "move"); err != nil {

@@ -179,7 +179,8 @@ func (o *objections) add(id core.ID, reason error) {
 	if reason == nil {
 		return
 	}
-	if o.Dependents = withDependent(o.Dependents, id); len(o.details) < len(o.IDs) {
+	o.Dependents = withDependent(o.Dependents, id)
+	if len(o.details) < len(o.IDs) {
 		o.details = append(o.details, *core.AsError(reason).WithTarget(id.String()))
 	}
 }

@@ -21,8 +21,11 @@ func belongsToRecipe(r core.Resource) bool { return r.Owner.Kind == "Recipe" }
 
 func (s *Manifests) isUsedByRecipes(ctx context.Context, resourceType string) (bool, error) {
 	for r, err := range s.resourcesOf(ctx, resourceType) {
-		if err != nil || belongsToRecipe(r) {
-			return err == nil, err
+		if err != nil {
+			return false, err
+		}
+		if belongsToRecipe(r) {
+			return true, nil
 		}
 	}
 	return false, nil
@@ -67,7 +70,8 @@ func (e *revision) keepUsedVersions(ctx context.Context, stored, m *manifest.Man
 		if stored == nil || stored.Types[name] == nil {
 			continue
 		}
-		t, full, versions := m.Types[name], m.Namespace+"/"+name, stored.Types[name].APIVersions
+		t, full := m.Types[name], m.Namespace+"/"+name
+		versions := stored.Types[name].APIVersions
 		for _, v := range slices.Sorted(maps.Keys(versions)) {
 			if t.APIVersions[v] != nil {
 				continue

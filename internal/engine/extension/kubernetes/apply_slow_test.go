@@ -31,9 +31,11 @@ func TestBlockedDeletionReportsItsFinalizers(t *testing.T) {
 		}
 	}
 
-	err := b.target.Delete(wait.Context(t), ref)
-	if err != nil || !strings.Contains(reported, b.namespace+"/held") || !strings.Contains(reported, "example.com/a") {
-		t.Errorf("got %v after the report %q, want a deletion that names the object and its finalizer", err, reported)
+	if err := b.target.Delete(wait.Context(t), ref); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(reported, b.namespace+"/held") || !strings.Contains(reported, "example.com/a") {
+		t.Errorf("got the report %q, want the object and its finalizer", reported)
 	}
 }
 

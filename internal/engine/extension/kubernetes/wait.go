@@ -137,6 +137,8 @@ func (t *Target) waitsForConsumer(ctx context.Context, a objectHandle, o *unstru
 // ordinaryDeletion is how long a deletion may take before its blockers are reported. Most finalizers are removed sooner.
 const ordinaryDeletion = 5 * time.Second
 
+var errSlowDeletion = errors.New("the deletion takes longer than an ordinary one")
+
 // waitDeleted waits until the object with the given UID no longer exists. o is its last known state, or nil. On
 // timeout, the error names what blocks the deletion.
 func (t *Target) waitDeleted(ctx context.Context, a objectHandle, o *unstructured.Unstructured, uid types.UID) error {
@@ -158,10 +160,13 @@ func (t *Target) waitDeleted(ctx context.Context, a objectHandle, o *unstructure
 		}
 		return true, nil
 	}
-	quiet, endQuiet := context.WithTimeout(ctx, ordinaryDeletion)
+	quiet, endQuiet := context.WithTimeoutCause(ctx, ordinaryDeletion, errSlowDeletion)
 	defer endQuiet()
 	err := t.watchUntil(quiet, a, o, isGone)
-	if err != nil && quiet.Err() != nil && ctx.Err() == nil {
+	if err == nil {
+		return nil
+	}
+	if context.Cause(quiet) == errSlowDeletion {
 		a.hooks.Progress(a.description + " is being deleted, but is blocked by " + cmp.Or(deletionBlockers(last), "its grace period"))
 		err = t.watchUntil(ctx, a, last, isGone)
 	}
