@@ -39,7 +39,7 @@ api() {
 `
 
 // refusal matches the errors of Kubernetes and of Radial, which hides what a caller may not read.
-var refusal = regexp.MustCompile(`(?i)forbidden|has no role|may not|does not exist|there is no|no .* named`)
+var refusal = regexp.MustCompile(`(?i)forbidden|has no role|may not|does not exist|there is no|no .* named|no permission`)
 
 func (g guides) shell(person, script string) *exec.Cmd {
 	cmd := exec.Command("bash", "-c", g.prelude+script)

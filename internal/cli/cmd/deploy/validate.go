@@ -70,7 +70,6 @@ func NewValidateCommand(f *cmdutil.Factory) *cobra.Command {
 	c.Flags().StringVarP(&o.cluster.Namespace, "namespace", "n", "", "namespace of the Kubernetes objects that name none")
 	f.CompleteFlag(c, "namespace", nil) // The namespace may be in any cluster.
 	c.Flags().StringVar(&o.release, "release", "", "`name` of the Helm release, Argo CD Application or Flux object to compare the input with")
-	f.CompleteFlag(c, "release", nil)
 	c.Flags().BoolVar(&o.failOnLoss, "fail-on-loss", false, "with --release, fail if a Recipe is dropped, renamed or gets another database")
 	o.cluster.Add(f, c)
 	return c
