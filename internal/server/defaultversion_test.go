@@ -97,7 +97,7 @@ func TestSwitchOfTheDefaultVersionNamesWhatWouldFailOrChange(t *testing.T) {
 		`{"required":["owner"],"properties":{"owner":{"type":"string"},` + days + `,` + size + `}}`: "owner: is required",
 		`{"properties":{"retention":{"type":"integer"},` + size + `}}`:                              "it sets days, which",
 		`{"properties":{"days":{"type":"integer","maximum":9},` + size + `}}`:                       "days: must be at most 9",
-		`{"properties":{"size":{"type":"string","enum":["M"],"default":"M"},` + days + `}}`:         `size changes from \"S\" to \"M\""`,
+		`{"properties":{"size":{"type":"string","enum":["M"],"default":"M"},` + days + `}}`:         `from \"S\" to \"M\", unless the Recipe sets it"`,
 		`{"properties":{"days":{"type":"integer","x-radius-sensitive":true},` + size + `}}`:         "whether properties.days is sensitive",
 	} {
 		got := a.want(a.sendManifest("PUT", "", switched(schema)), 409)
@@ -149,4 +149,25 @@ func TestChangedDefaultWarnsOfTheResourcesThatItReaches(t *testing.T) {
 			t.Errorf("got the warnings %s, want the change of size for orders alone", warnings)
 		}
 	}
+}
+
+func TestSwitchNamesADefaultThatHasChangedInPlaceBefore(t *testing.T) {
+	t.Parallel()
+	a := startWithQueue(t, "Recipe")
+	edited := strings.Replace(firstSchema, `"S"`, `"M"`, 1)
+	for range 2 {
+		a.want(a.sendManifest("PUT", "", queueManifest("", firstVersion, edited)), 200)
+	}
+	a.Stop()
+	a = &api{startInstance(t, Options{Dir: a.Dir}), t}
+
+	switched := queueManifest(`"defaultApiVersion":"`+secondVersion+`",`, firstVersion, edited, secondVersion, edited)
+	if got := a.want(a.sendManifest("PUT", "", switched), 409); !strings.Contains(got.raw, `size changes from \"S\" to \"M\"`) {
+		t.Errorf("the refusal does not name the default: %s", got.raw)
+	}
+	if got := a.send("GET", version(registrations+"Test.Case/manifest", ucp), nil); strings.Contains(got.raw, "x-radial") {
+		t.Errorf("the manifest shows a mark: %s", got.raw)
+	}
+	a.putQueue("orders", firstVersion, "Recipe", map[string]any{})
+	a.want(a.sendManifest("PUT", "", switched), 200)
 }

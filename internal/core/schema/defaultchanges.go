@@ -40,21 +40,39 @@ func formatDefaults(values []any) string {
 	return cmp.Or(strings.Join(texts, " or "), "none")
 }
 
-// DropChangedDefaults removes the values that s may have given to props as defaults, if next has other defaults for them. It returns
-// the changes that reach props, which includes those of its missing properties. A secret is not compared, and so always counts.
-func (s *Schema) DropChangedDefaults(next *Schema, props map[string]any) []DefaultChange {
-	found := defaultChanges{}
+// FormerDefaults has, by the path of a [DefaultChange], the defaults that earlier schemas had. Stored resources may still have them.
+type FormerDefaults map[string][]any
+
+// With returns a copy that also has the defaults which a change replaces.
+func (f FormerDefaults) With(c DefaultChange) FormerDefaults {
+	all := FormerDefaults{}
+	maps.Copy(all, f)
+	for _, v := range c.Before {
+		if !hasValue(all[c.Path], v) {
+			all[c.Path] = append(slices.Clone(all[c.Path]), v)
+		}
+	}
+	return all
+}
+
+// DropChangedDefaults removes the values that s or an earlier schema may have given to props as defaults, if next has other defaults
+// for them. It returns the changes that reach props, which includes the defaults of its missing properties. A secret is not compared,
+// and so always counts.
+func (s *Schema) DropChangedDefaults(former FormerDefaults, next *Schema, props map[string]any) []DefaultChange {
+	found := defaultChanges{former: former, byPath: map[string]DefaultChange{}}
 	found.visit("", s.state, next.state, props)
 
 	var changes []DefaultChange
-	for _, path := range slices.Sorted(maps.Keys(found)) {
-		changes = append(changes, found[path])
+	for _, path := range slices.Sorted(maps.Keys(found.byPath)) {
+		changes = append(changes, found.byPath[path])
 	}
 	return changes
 }
 
-// defaultChanges is keyed by path.
-type defaultChanges map[string]DefaultChange
+type defaultChanges struct {
+	former FormerDefaults
+	byPath map[string]DefaultChange
+}
 
 // visit compares the defaults inside a value. A state is nil where its schema does not describe the value.
 func (found defaultChanges) visit(path string, before, after *state, v any) {
@@ -91,7 +109,16 @@ func (found defaultChanges) visitProperty(path string, before, after *state, obj
 	change := DefaultChange{Path: path, Before: before.defaults(), After: after.defaults()}
 	change.Sensitive = (before != nil && before.sensitiveBelow) || (after != nil && after.sensitiveBelow)
 	value, isSet := object[name]
-	if (isSet && !before.mayHaveDefaulted(value)) || reflect.DeepEqual(change.Before, change.After) {
+	var changes bool
+	switch {
+	case !isSet:
+		change.Before, changes = nil, len(change.After) > 0
+	case before.mayHaveDefaulted(value):
+		changes = !reflect.DeepEqual(change.Before, change.After)
+	case !change.Sensitive && hasValue(found.former[path], value):
+		change.Before, changes = found.former[path], !hasValue(change.After, value)
+	}
+	if !changes {
 		found.visit(path, before, after, value)
 		return
 	}
@@ -99,7 +126,7 @@ func (found defaultChanges) visitProperty(path string, before, after *state, obj
 	if change.Sensitive {
 		change.Before, change.After = nil, nil
 	}
-	found[path] = change
+	found.byPath[path] = change
 	delete(object, name)
 }
 
@@ -122,7 +149,8 @@ func (st *state) defaults() (values []any) {
 	return values
 }
 
-// hasValue reports whether v is among normalized values.
 func hasValue(values []any, v any) bool {
-	return slices.ContainsFunc(values, func(other any) bool { return reflect.DeepEqual(other, jsonvalue.Normalize(v)) })
+	return slices.ContainsFunc(values, func(other any) bool {
+		return reflect.DeepEqual(jsonvalue.Normalize(other), jsonvalue.Normalize(v))
+	})
 }

@@ -21,6 +21,8 @@ func TestChangedDefaultsAreThoseThatReachAResource(t *testing.T) {
 		"the old default":   {v16, v17, `{"v":"16"}`, `the default of v changes from "16" to "17"`, `{}`},
 		"another value":     {v16, v17, `{"v":"15"}`, "", `{"v":"15"}`},
 		"the same default":  {v16, v16, `{"v":"16"}`, "", `{"v":"16"}`},
+		"a former default":  {v17, v17, `{"v":"14"}`, `the default of v changes from "14" to "17"`, `{}`},
+		"a pending default": {v17, v17, `{}`, `the default of v changes from none to "17"`, `{}`},
 		"a new default":     {`"v":{"type":"string"}`, v17, `{}`, `the default of v changes from none to "17"`, `{}`},
 		"a new property":    {``, v17, `{}`, `the default of v changes from none to "17"`, `{}`},
 		"a removed default": {v16, `"v":{"type":"string"}`, `{"v":"16"}`, `the default of v changes from "16" to none`, `{}`},
@@ -50,7 +52,7 @@ func TestChangedDefaultsAreThoseThatReachAResource(t *testing.T) {
 		}
 
 		var got []string
-		for _, change := range schemas[0].DropChangedDefaults(schemas[1], props) {
+		for _, change := range schemas[0].DropChangedDefaults(FormerDefaults{"v": {"14"}}, schemas[1], props) {
 			got = append(got, change.String())
 		}
 		if rest := string(jsonvalue.MustEncode(props)); strings.Join(got, "; ") != c.want || rest != c.rest {

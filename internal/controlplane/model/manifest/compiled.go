@@ -45,6 +45,7 @@ func (t *registeredType) compile() (typeVersions, error) {
 		}
 		v := t.version(name)
 		v.Schema, v.AllSchemas, v.RulesInactive = all[i], all, t.APIVersions[name].RulesInactive()
+		v.FormerDefaults = t.APIVersions[name].FormerDefaults
 		versions[strings.ToLower(name)] = v
 	}
 	return versions, nil

@@ -59,6 +59,8 @@ type APIVersion struct {
 	enumError error
 	// rulesActive is set by [Manifest.ActivateRules].
 	rulesActive bool
+	// FormerDefaults is set by the edits that change a default in place, and is stored as a mark in the schema.
+	FormerDefaults schema.FormerDefaults `json:"-"`
 }
 
 // Default returns the API version for requests that specify none: the manifest's default, or else the newest version.

@@ -23,7 +23,8 @@ type TypeVersion struct {
 	// AllSchemas are the schemas of all API versions of the type.
 	AllSchemas []*schema.Schema
 	// RulesInactive is the result of [APIVersion.RulesInactive].
-	RulesInactive bool
+	RulesInactive  bool
+	FormerDefaults schema.FormerDefaults
 }
 
 // Has reports whether the type has a capability.

@@ -37,8 +37,8 @@ func (p *Provider) CheckSwitch(r core.Resource, current, next *manifest.TypeVers
 	if current.Inert() != next.Inert() {
 		changes = append(changes, "only one of the two versions runs a recipe")
 	}
-	for _, change := range current.Schema.DropChangedDefaults(next.Schema, props) {
-		changes = append(changes, change.String())
+	for _, change := range current.Schema.DropChangedDefaults(current.FormerDefaults, next.Schema, props) {
+		changes = append(changes, change.String()+", unless the Recipe sets it")
 	}
 	if moved := movedParameters(props, current.Schema, next.Schema); len(moved) > 0 {
 		changes = append(changes, moved...) // The stored properties are not what the controller would send.

@@ -94,8 +94,12 @@ func (e *revision) checkChangedTypes(ctx context.Context, old, next *manifest.Ma
 			continue
 		}
 		for _, v := range slices.Sorted(maps.Keys(t.APIVersions)) {
-			if sameSchema(old, next, name, v) {
-				continue
+			if old != nil && old.Types[name] != nil && old.Types[name].APIVersions[v] != nil {
+				stored := old.Types[name].APIVersions[v]
+				t.APIVersions[v].FormerDefaults = stored.FormerDefaults
+				if bytes.Equal(stored.Schema, t.APIVersions[v].Schema) {
+					continue
+				}
 			}
 			current, err := e.Types.Lookup(full, v)
 			if err != nil {
@@ -105,12 +109,12 @@ func (e *revision) checkChangedTypes(ctx context.Context, old, next *manifest.Ma
 			if err != nil {
 				return err
 			}
-			if err := e.checkSchemaEdit(ctx, current, tv); err != nil {
+			if err := e.checkSchemaEdit(ctx, current, tv, t.APIVersions[v]); err != nil {
 				return err
 			}
 		}
 
-		if e.force || t.Default() == "" || t.Default() == e.Types.DefaultVersion(full) {
+		if t.Default() == "" || t.Default() == e.Types.DefaultVersion(full) {
 			continue
 		}
 		tv, err := wanted().Default(wantedName)
@@ -124,20 +128,14 @@ func (e *revision) checkChangedTypes(ctx context.Context, old, next *manifest.Ma
 	return nil
 }
 
-func sameSchema(old, next *manifest.Manifest, name, version string) bool {
-	if old == nil || old.Types[name] == nil || old.Types[name].APIVersions[version] == nil {
-		return false
-	}
-	return bytes.Equal(old.Types[name].APIVersions[version].Schema, next.Types[name].APIVersions[version].Schema)
-}
-
 // resourcesOf reads the resources of a type page by page.
 func (s *Manifests) resourcesOf(ctx context.Context, resourceType string) iter.Seq2[core.Resource, error] {
 	return store.All(ctx, s.Store, store.Query{Scope: armhttp.LocalPlane, Type: resourceType, Limit: scanPageSize})
 }
 
-// checkSchemaEdit compares the resources of one API version with its next schema. It warns of each default that would reach some.
-func (e *revision) checkSchemaEdit(ctx context.Context, current, next *manifest.TypeVersion) error {
+// checkSchemaEdit compares the resources of one API version with its next schema. It warns of each default that would reach some, and
+// records the replaced one in the declaration, because the resources keep it until their next write.
+func (e *revision) checkSchemaEdit(ctx context.Context, current, next *manifest.TypeVersion, declared *manifest.APIVersion) error {
 	var invalid objections
 	reached := map[string]store.Dependents{}
 	for r, err := range e.resourcesOf(ctx, next.Type) {
@@ -152,7 +150,8 @@ func (e *revision) checkSchemaEdit(ctx context.Context, current, next *manifest.
 			invalid.add(r.ID, e.Provider.CheckCompatible(r, current, next))
 		}
 		props, _ := jsonvalue.Decode(r.Properties) // The check reports a resource that cannot be read.
-		for _, change := range current.Schema.DropChangedDefaults(next.Schema, props) {
+		for _, change := range current.Schema.DropChangedDefaults(current.FormerDefaults, next.Schema, props) {
+			declared.FormerDefaults = declared.FormerDefaults.With(change)
 			reached[change.String()] = withDependent(reached[change.String()], r.ID)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/change/cascade"
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -88,17 +89,17 @@ func (e *revision) keepUsedVersions(ctx context.Context, stored, m *manifest.Man
 				kept = m.Draft()
 			}
 			kept.Types[name].DefaultAPIVersion, kept.Types[name].APIVersions[v] = t.Default(), versions[v]
-			e.warn("API version %s of %s stays registered, because it is in use. Once it is not, registering the manifest again removes it",
+			e.warn("API version %s of %s stays registered, because it is in use. Once it is not, registering the whole manifest removes it",
 				v, full)
 		}
 	}
 	return kept, nil
 }
 
-// checkSwitch rejects a new default version in which the resources of Recipes would fail or change.
-func (s *Manifests) checkSwitch(ctx context.Context, next *manifest.TypeVersion, hasSchema bool) error {
+// checkSwitch rejects a new default version in which the resources of Recipes would fail or change. With force, it only warns.
+func (e *revision) checkSwitch(ctx context.Context, next *manifest.TypeVersion, hasSchema bool) error {
 	var affected objections
-	for r, err := range s.resourcesOf(ctx, next.Type) {
+	for r, err := range e.resourcesOf(ctx, next.Type) {
 		if err != nil {
 			return err
 		}
@@ -106,13 +107,13 @@ func (s *Manifests) checkSwitch(ctx context.Context, next *manifest.TypeVersion,
 			continue
 		}
 
-		current, err := s.Types.Lookup(next.Type, r.APIVersion)
+		current, err := e.Types.Lookup(next.Type, r.APIVersion)
 		switch {
 		case err != nil:
 		case !hasSchema && !current.Schema.Open(): // Clients of Radius name the default before they send its schema.
 			err = errors.New("the new default version has no schema: register it with one before you make it the default")
 		default:
-			err = s.Provider.CheckSwitch(r, current, next)
+			err = e.Provider.CheckSwitch(r, current, next)
 		}
 		affected.add(r.ID, err)
 	}
@@ -120,8 +121,13 @@ func (s *Manifests) checkSwitch(ctx context.Context, next *manifest.TypeVersion,
 	if affected.Count == 0 {
 		return nil
 	}
+	if e.force {
+		e.warn("these resources of Recipes move to API version %s now, and may fail or change: %s", next.APIVersion,
+			resource.FormatDependents(affected.Dependents))
+		return nil
+	}
 	what := fmt.Sprintf("the default API version of %s was not switched from %s to %s, because the resources of Recipes would fail or change",
-		next.Type, s.Types.DefaultVersion(next.Type), next.APIVersion)
-	return affected.refusal(next.Type, what, "Recipes follow the default at once, and keep the values that they set. "+
-		"To switch them anyway, retry with force=true")
+		next.Type, e.Types.DefaultVersion(next.Type), next.APIVersion)
+	return affected.refusal(next.Type, what, "Recipes follow the default at once. If you meant another version, name it in "+
+		"defaultApiVersion. To switch them anyway, retry with force=true")
 }
