@@ -264,6 +264,9 @@ func retryStep(op arm.Operation, managed bool) string {
 	if managed {
 		return "wait for Radial to retry"
 	}
+	if strings.Contains(strings.ToLower(op.ResourceID), "/providers/microsoft.resources/deployment") { // Their inputs are not retained.
+		return "repeat the command"
+	}
 	return "run radial operation retry " + op.Name
 }
 
@@ -384,5 +387,5 @@ func afterStep(step string, op arm.Operation, managed bool) string {
 	if managed {
 		return step + "; Radial then retries"
 	}
-	return step + ", and run radial operation retry " + op.Name
+	return step + ", and " + retryStep(op, false)
 }
