@@ -32,6 +32,8 @@ type Type struct {
 	// Required lists the properties that a resource must have, and Sensitive is the set of those that are sealed.
 	Required  []string
 	Sensitive map[string]bool
+	// Defaults has the default of each property that declares one.
+	Defaults map[string]any
 }
 
 // capabilityInert is the capability of types that run no recipe.
@@ -92,8 +94,12 @@ func describeType(t arm.ResourceType, name string) (Type, error) {
 	}
 	if o, ok := outline.Read(t.APIVersions[d.APIVersion].Schema); ok {
 		d.Declared, d.Required, d.Sensitive = map[string]bool{}, o.Required, map[string]bool{}
+		d.Defaults = map[string]any{}
 		for name, p := range o.Properties {
 			d.Declared[name], d.Sensitive[name] = true, p.Sensitive
+			if value := p.Keywords["default"]; value != nil {
+				d.Defaults[name] = value
+			}
 			if p.Composed {
 				d.Composed = append(d.Composed, name)
 			}

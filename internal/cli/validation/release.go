@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -103,7 +104,10 @@ func (c *checker) compareNamespace(ctx context.Context, namespace string, deploy
 			c.report.Release.Recipes++
 		}
 		namesake := slices.IndexFunc(input, func(d declared) bool { return d.object.GetName() == recipe.Name })
-		if recipe.Status.Resource == "" || (!isOwn && namesake < 0) {
+		successor := c.successorOf(&recipe, added)
+		// A hook of Helm may have no mark of its release. An added hook of its type is then taken for its new name.
+		isRenamedHook := len(releases) == 0 && radapp.IsHook(recipe.Annotations) && successor >= 0 && radapp.IsHook(added[successor].object.GetAnnotations())
+		if recipe.Status.Resource == "" || (!isOwn && namesake < 0 && !isRenamedHook) {
 			continue
 		}
 		env, err := c.Server.environment(ctx, recipe.Status.Environment)
@@ -112,11 +116,14 @@ func (c *checker) compareNamespace(ctx context.Context, namespace string, deploy
 		}
 
 		r := replaced{&recipe, env.Resource}
-		heir, successor := slices.IndexFunc(input, func(d declared) bool { return continues(d.spec, &recipe) }), successorOf(&recipe, added)
+		heir := slices.IndexFunc(input, func(d declared) bool { return continues(d.spec, &recipe) })
 		switch {
 		case !isOwn && len(releases) > 0:
 			c.warn(input[namesake].object, "metadata.name", fmt.Sprintf("release %q has deployed this Recipe, and not %q: "+
 				"correct the name of the release, or of the Recipe", releases[0], c.Release.Name))
+		case namesake >= 0 && r.isDeletedForHook(input[namesake]):
+			c.warn(input[namesake].object, "metadata.annotations", "make the deployed Recipe a hook, so it would first be deleted with its "+
+				`data: deploy "deletionPolicy: Retain" before, on its own. `+r.approval(arm.ApprovalDestructive, arm.ApprovalAll))
 		case namesake >= 0:
 			c.warnOfOtherDatabase(r, input[namesake])
 		case heir >= 0:
@@ -137,19 +144,24 @@ func continues(spec radapp.RecipeSpec, r *radapp.Recipe) bool {
 }
 
 // otherDatabase returns the fields of a spec that would lead a deployed Recipe to another database.
-func otherDatabase(r *radapp.Recipe, next radapp.RecipeSpec) (fields []string) {
+func (c *checker) otherDatabase(r *radapp.Recipe, next radapp.RecipeSpec) (fields []string) {
 	meaning := func(spec radapp.RecipeSpec) recipespec.Meaning {
 		defaults := r.Status.Defaults.In(r.Namespace)
 		spec.Type = strings.ToLower(spec.Type)
 		spec.Environment = path.Base(cmp.Or(spec.Environment, defaults.Environment, "default"))
 		spec.Application = path.Base(cmp.Or(spec.Application, defaults.Application, r.Namespace))
-		return recipespec.MeaningOf(recipespec.Flatten(spec), r.Namespace)
+		flat := recipespec.Flatten(map[string]any{"parameters": c.defaults[spec.Type]})
+		maps.Copy(flat, recipespec.Flatten(spec))
+		return recipespec.MeaningOf(flat, r.Namespace)
 	}
 	if next.Continues == "" || continues(next, r) { // The Recipe keeps its resource, or hands it over.
 		next.Continues = r.Spec.Continues
 	}
 
 	before, after := meaning(r.Spec), meaning(next)
+	if !before.Target.SameAt("/type", after.Target) { // The other fields then have other meanings.
+		return []string{"spec.type"}
+	}
 	for _, pointer := range before.Target.Differences(after.Target) {
 		fields = append(fields, "spec"+strings.ReplaceAll(pointer, "/", "."))
 	}
@@ -178,20 +190,44 @@ func (r replaced) approval(levels ...string) string {
 	return "In environment " + r.environment.Name + ", that needs no approval"
 }
 
+// approvalOfEmptyStart is [replaced.approval] for an empty database in the place of the Recipe's.
+func (r replaced) approvalOfEmptyStart() string {
+	if r.environment == nil || core.StringAt(r.environment.Properties, "approval") != arm.ApprovalDestructive {
+		return r.approval(arm.ApprovalAll)
+	}
+	if on, _ := envsettings.KeepsData(*r.environment); on {
+		return r.approval(arm.ApprovalDestructive) + " if workloads have used the data"
+	}
+	return "In environment " + r.environment.Name + ", only a deletion is sure to wait for approval: without --keep-data, " +
+		"the empty database may start at once"
+}
+
+func (r replaced) isDeletedForHook(next declared) bool {
+	becomesHook := !radapp.IsHook(r.Annotations) && radapp.IsHook(next.object.GetAnnotations())
+	return becomesHook && !r.isRetained() && !recipespec.HasValues(r.Spec)
+}
+
+// isLeftBehind reports whether the release's tool leaves the Recipe when it is dropped.
+func (r replaced) isLeftBehind() bool {
+	return r.Annotations[annotationHelmHook] != "" || r.Annotations["helm.sh/resource-policy"] == "keep" ||
+		strings.Contains(r.Annotations[argoPrefix+"sync-options"], "Prune=false") ||
+		r.Annotations["kustomize.toolkit.fluxcd.io/prune"] == "disabled"
+}
+
 func (r replaced) isRetained() bool {
 	return recipespec.HasPolicyRetain(r.Recipe) ||
 		(r.environment != nil && core.StringAt(r.environment.Properties, "deletionPolicy") == radapp.DeletionPolicyRetain)
 }
 
 func (c *checker) warnOfOtherDatabase(r replaced, next declared) {
-	fields := otherDatabase(r.Recipe, next.spec)
+	fields := c.otherDatabase(r.Recipe, next.spec)
 	if len(fields) == 0 {
 		return
 	}
 
-	effect, approval := "another database, which starts empty", r.approval(arm.ApprovalDestructive, arm.ApprovalAll)
+	effect, approval := "another database, which starts empty", r.approvalOfEmptyStart()
 	if recipespec.HasValues(next.spec) || slices.Contains(fields, "spec.continues") {
-		effect = "another database"
+		effect, approval = "another database", r.approval(arm.ApprovalDestructive, arm.ApprovalAll)
 	}
 	if recipespec.HasValues(r.Spec) && recipespec.HasValues(next.spec) {
 		approval = r.approval(arm.ApprovalAll)
@@ -201,8 +237,8 @@ func (c *checker) warnOfOtherDatabase(r replaced, next declared) {
 }
 
 // successorOf returns the index of the added Recipe that looks like a new name of a deployed one, or -1.
-func successorOf(r *radapp.Recipe, added []declared) int {
-	same := slices.IndexFunc(added, func(d declared) bool { return len(otherDatabase(r, d.spec)) == 0 })
+func (c *checker) successorOf(r *radapp.Recipe, added []declared) int {
+	same := slices.IndexFunc(added, func(d declared) bool { return len(c.otherDatabase(r, d.spec)) == 0 })
 	if same >= 0 || recipespec.HasValues(r.Spec) {
 		return same
 	}
@@ -216,12 +252,14 @@ func (c *checker) warnOfRenamed(r replaced, next declared) {
 		return
 	}
 	c.warn(next.object, "metadata.name", fmt.Sprintf(`takes the place of the deployed Recipe %s, and would start empty: `+
-		`to keep the data, add "continues: %[1]s" to its spec. %s`, r.Name, r.approval(arm.ApprovalDestructive, arm.ApprovalAll)))
+		`to keep the data, add "continues: %[1]s" to its spec. %s`, r.Name, r.approvalOfEmptyStart()))
 }
 
 func (c *checker) warnOfDropped(r replaced) {
 	var effect string
 	switch {
+	case r.isLeftBehind():
+		effect = "it would be left behind, because its annotations keep it: delete it once nothing needs its data"
 	case r.isRetained():
 		effect = "its resource would be retained without a Recipe. " + r.approval()
 	case recipespec.IsProtected(r.Recipe):

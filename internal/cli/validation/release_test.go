@@ -27,9 +27,12 @@ func compared(t *testing.T, approval, metadata, spec string, input ...string) st
 		t.Fatal(err)
 	}
 
-	environment := resolve.Resource{Resource: &arm.Resource{Name: "production", Properties: map[string]any{"approval": approval}}}
+	level, keepsData := strings.CutSuffix(approval, keepData)
+	properties := map[string]any{"approval": level, "recovery": map[string]any{"keepData": keepsData}}
+	environment := resolve.Resource{Resource: &arm.Resource{Name: "production", Properties: properties}}
 	list := func(context.Context, string) ([]radapp.Recipe, error) { return []radapp.Recipe{deployed}, nil }
-	c := &checker{objects: objects, Options: Options{
+	defaults := map[string]map[string]any{"radius.data/postgresqldatabases": {"database": "postgres_db"}}
+	c := &checker{objects: objects, defaults: defaults, Options: Options{
 		Server:  &Server{found: map[string]resolve.Resource{"/e/production": environment}},
 		Release: &Release{Name: "shop", Namespace: "shop", List: list},
 	}}
@@ -47,7 +50,11 @@ func compared(t *testing.T, approval, metadata, spec string, input ...string) st
 	return strings.Join(warnings, "")
 }
 
-const byHelm = "annotations: {meta.helm.sh/release-name: shop}"
+const (
+	byHelm = "annotations: {meta.helm.sh/release-name: shop}"
+	// keepData follows the level of approval of an environment that keeps data.
+	keepData = " and --keep-data"
+)
 
 func TestReleaseWarnsOfWhatLosesADatabase(t *testing.T) {
 	db := func(spec string) string { return recipeWith("", spec) }
@@ -57,6 +64,9 @@ func TestReleaseWarnsOfWhatLosesADatabase(t *testing.T) {
 	for name, c := range map[string]struct{ deployed, input, want string }{
 		"no change":             {"parameters: {size: S}", db("parameters: {size: L}"), ""},
 		"its stated defaults":   {"", db("environment: production, application: shop, recipe: default"), ""},
+		"its default database":  {"", db("parameters: {database: postgres_db}"), ""},
+		"a new hook":            {"", recipeWith("helm: pre-upgrade", "deletionPolicy: Retain"), "a hook, so it would first be deleted"},
+		"a prepared hook":       {"deletionPolicy: Retain", recipeWith("helm: pre-upgrade", "deletionPolicy: Retain"), ""},
 		"a dropped Recipe":      {"", "", "deleted with its data. In environment production, that will wait for approval"},
 		"a retained one":        {"deletionPolicy: Retain", "", "retained without a Recipe. In environment production, that needs no approval"},
 		"a new name":            {"", orders(""), `add "continues: db" to its spec. In environment production, that will wait`},
@@ -69,13 +79,28 @@ func TestReleaseWarnsOfWhatLosesADatabase(t *testing.T) {
 		"another server":        {server, db("values: {host: b.example.test}"), "another database. In environment production, that needs no"},
 		"a server's new name":   {server, orders(server), ""},
 	} {
-		got := compared(t, arm.ApprovalDestructive, byHelm, c.deployed, c.input)
+		got := compared(t, arm.ApprovalDestructive+keepData, byHelm, c.deployed, c.input)
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
-	if got := compared(t, arm.ApprovalNone, byHelm, "", orders("")); !strings.HasSuffix(got, "that needs no approval") {
-		t.Errorf("without approval: got %q", got)
+	for level, want := range map[string]string{
+		arm.ApprovalNone + keepData: "that needs no approval", arm.ApprovalDestructive: "may start at once", arm.ApprovalAll: "wait for approval",
+	} {
+		if got := compared(t, level, byHelm, "", orders("")); !strings.HasSuffix(got, want) {
+			t.Errorf("with the approval %s: got %q, want %q", level, got, want)
+		}
+	}
+}
+
+func TestReleaseKnowsTheRecipesThatHelmDoesNotDelete(t *testing.T) {
+	const hook = "annotations: {helm.sh/hook: pre-upgrade}"
+	const kept = "annotations: {meta.helm.sh/release-name: shop, helm.sh/resource-policy: keep}"
+	renamed := strings.Replace(recipeWith("helm: pre-upgrade", ""), "name: db", "name: orders", 1)
+	for _, c := range []struct{ metadata, input, want string }{{hook, renamed, "continues: db"}, {hook, "", ""}, {kept, "", "left behind"}} {
+		if got := compared(t, "", c.metadata, "", c.input); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: got %q, want %q", c.metadata, got, c.want)
+		}
 	}
 }
 

@@ -30,6 +30,7 @@ func (c *checker) checkRequest(ctx context.Context, o Object, recipe *radapp.Rec
 	} else if err != nil {
 		return err
 	}
+	c.defaults[strings.ToLower(recipe.Spec.Type)] = t.Defaults
 	places, err := c.placesOf(ctx, o, "spec.environment", recipe.Spec.Environment)
 	if err != nil {
 		return err

@@ -69,11 +69,13 @@ type checker struct {
 	objects []Object
 	// recipes has the Recipes of the input by name.
 	recipes map[string][]Object
+	// defaults has the defaults of the properties of the input's types, by their names in lower case.
+	defaults map[string]map[string]any
 }
 
 // Check validates objects. An error means that they could not be checked.
 func Check(ctx context.Context, objects []Object, o Options) (Report, error) {
-	c := &checker{Options: o, objects: objects, recipes: map[string][]Object{}}
+	c := &checker{Options: o, objects: objects, recipes: map[string][]Object{}, defaults: map[string]map[string]any{}}
 	c.report = Report{Environments: []string{}, Errors: []Finding{}, Warnings: []Finding{}}
 	for _, object := range objects {
 		if object.isRecipe() {

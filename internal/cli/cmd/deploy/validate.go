@@ -199,6 +199,10 @@ func (o validateOptions) show(term *ui.Terminal, report validation.Report) error
 		fmt.Fprintf(&text, "Found no mistake in %s.\n", checked)
 	}
 	if r := report.Release; r != nil {
+		if r.Recipes == 0 {
+			term.PrintLine(ui.Printable(fmt.Sprintf("Warning: no deployed Recipe has the mark of release %s. Unless this is its first one, "+
+				"correct --release, --namespace or --kube-context.", r.Name)))
+		}
 		fmt.Fprintf(&text, "Compared the input with %s of release %s in namespace %s.\n", ui.Pluralize(r.Recipes, "deployed Recipe"), r.Name,
 			strings.Join(r.Namespaces, " and "))
 	}
