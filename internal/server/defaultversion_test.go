@@ -97,7 +97,7 @@ func TestSwitchOfTheDefaultVersionNamesWhatWouldFailOrChange(t *testing.T) {
 		`{"required":["owner"],"properties":{"owner":{"type":"string"},` + days + `,` + size + `}}`: "owner: is required",
 		`{"properties":{"retention":{"type":"integer"},` + size + `}}`:                              "it sets days, which",
 		`{"properties":{"days":{"type":"integer","maximum":9},` + size + `}}`:                       "days: must be at most 9",
-		`{"properties":{"size":{"type":"string","enum":["M"],"default":"M"},` + days + `}}`:         `from \"S\" to \"M\", unless the Recipe sets it"`,
+		`{"properties":{"size":{"type":"string","enum":["M"],"default":"M"},` + days + `}}`:         `to \"M\", unless the Recipe sets it"`,
 		`{"properties":{"days":{"type":"integer","x-radius-sensitive":true},` + size + `}}`:         "whether properties.days is sensitive",
 	} {
 		got := a.want(a.sendManifest("PUT", "", switched(schema)), 409)

@@ -106,7 +106,8 @@ func (c *checker) compareNamespace(ctx context.Context, namespace string, deploy
 		namesake := slices.IndexFunc(input, func(d declared) bool { return d.object.GetName() == recipe.Name })
 		successor := c.successorOf(&recipe, added)
 		// A hook of Helm may have no mark of its release. An added hook of its type is then taken for its new name.
-		isRenamedHook := len(releases) == 0 && radapp.IsHook(recipe.Annotations) && successor >= 0 && radapp.IsHook(added[successor].object.GetAnnotations())
+		isRenamedHook := len(releases) == 0 && radapp.IsHook(recipe.Annotations) && successor >= 0 &&
+			radapp.IsHook(added[successor].object.GetAnnotations())
 		if recipe.Status.Resource == "" || (!isOwn && namesake < 0 && !isRenamedHook) {
 			continue
 		}
