@@ -175,7 +175,7 @@ func TestAnnotationsPageListsEveryDeclaredKey(t *testing.T) {
 }
 
 func TestDeclaredAnnotationsOfWorkloadsAreNotTakenForTypingErrors(t *testing.T) {
-	onWorkloads := regexp.MustCompile(`^(adopted )?(objects|workloads|Deployments|StatefulSets|DaemonSets|Jobs|CronJobs)\b`)
+	onWorkloads := regexp.MustCompile(`^(adopted |the )?(objects|workloads|(Deployment|StatefulSet|DaemonSet|Job|CronJob)s?)\b`)
 	for _, d := range keyDeclarations(t, productFiles(t)) {
 		if d.kind != "annotation" || !onWorkloads.MatchString(d.on) || strings.HasSuffix(d.key, "-") {
 			continue
