@@ -10,6 +10,9 @@ literal() { printf %s "${1//\*/\\*}"; }
 memory=${MEMORY_REQUEST:-0}
 jobs=$((memory == 0 || memory >= 1536 ? 4 : memory < 1024 ? 1 : (memory - 512) / 256))
 
+# A container may start with a limit of 1,024 open files, and MongoDB needs one for each connection, collection and index.
+(($(ulimit -Sn) >= 65536)) || ulimit -Sn 65536 2>/dev/null || ulimit -Sn hard
+
 # The throwaway server and the tools must fit into the memory limit of the resource's server together. So the tools collect their garbage
 # early, and the server keeps its cache mostly empty. With a smaller cache, it would refuse large documents.
 export GOGC=10

@@ -71,6 +71,9 @@ if ((${MEMORY_REQUEST:-0} > 0 && MEMORY_REQUEST < 1024)); then
   options+=(--setParameter maxIndexBuildMemoryUsageMegabytes=50)
 fi
 
+# A container may start with a limit of 1,024 open files, and MongoDB needs one for each connection, collection and index.
+(($(ulimit -Sn) >= 65536)) || ulimit -Sn 65536 2>/dev/null || ulimit -Sn hard
+
 server=$BASHPID
 {
   if [[ $HOSTNAME == "$NAME-0" ]]; then

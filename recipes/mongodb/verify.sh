@@ -5,6 +5,9 @@ set -euo pipefail
 socket=/tmp/verify.sock
 export HOME=/tmp URI=mongodb://${socket//\//%2F}/
 
+# A container may start with a limit of 1,024 open files, and MongoDB needs one for each connection, collection and index.
+(($(ulimit -Sn) >= 65536)) || ulimit -Sn 65536 2>/dev/null || ulimit -Sn hard
+
 mkdir ../server
 mongod --dbpath ../server --bind_ip $socket --wiredTigerCacheSizeGB 0.25 --setParameter ttlMonitorEnabled=false &>../server.log &
 server=$!

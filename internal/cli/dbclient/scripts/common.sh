@@ -105,6 +105,7 @@ limited=(timeout -k 5 600)
 
 # serve starts a throwaway server with a command, and waits until the function trial_answers succeeds.
 serve() {
+  (($(ulimit -Sn) >= 65536)) || ulimit -Sn 65536 2>/dev/null || ulimit -Sn hard # A container may start with 1,024 open files.
   "${limited[@]}" "$@" &>"$trial/server.log" 3>&- &
   server=$!
   until trial_answers &>/dev/null; do
