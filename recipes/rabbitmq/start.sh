@@ -71,4 +71,7 @@ join() {
   rm -f joining
   touch /tmp/started
 } &
+
+# A container may start with a limit of 1,024 open files, and RabbitMQ needs one for each connection.
+(($(ulimit -Sn) >= 65536)) || ulimit -Sn 65536 2>/dev/null || ulimit -Sn hard
 exec rabbitmq-server
