@@ -167,4 +167,11 @@ else
 fi
 [[ -d $PGDATA ]] || mv "$new" "$PGDATA"
 read -ra options <<<"$(cache_option) $(options_for "$PGDATA")" # Of two values, the later one counts.
-exec postgres "${options[@]}" -c 'listen_addresses=*' -c "primary_conninfo=host=$primary user=radial_replication application_name=$HOSTNAME"
+
+# This shell remains the first process, which adopts orphans such as those of a probe that has timed out. The server would take the failure
+# of one for a crash, and end all sessions.
+postgres "${options[@]}" -c 'listen_addresses=*' -c "primary_conninfo=host=$primary user=radial_replication application_name=$HOSTNAME" &
+postmaster=$!
+for signal in HUP INT QUIT TERM; do trap "kill -$signal $postmaster 2>/dev/null || true" $signal; done
+while kill -0 $postmaster 2>/dev/null; do wait $postmaster || true; done # A signal also ends the wait.
+wait $postmaster
