@@ -18,6 +18,41 @@ position() {
   fi
 }
 
+# length_before_zeros prints the size of a file without the zero bytes at its end.
+length_before_zeros() {
+  local start end last=0
+  end=$(stat -c %s "$1") || return
+  while ((end > 0 && last == 0)); do
+    start=$((end > 65536 ? end - 65536 : 0))
+    last=$(od -An -v -tx1 -w1 -j $start -N $((end - start)) "$1" | awk '$1 != "00" { last = NR } END { print last + 0 }') || return
+    end=$((start + last))
+  done
+  echo $end
+}
+
+# cut_zeros removes the zeros that a power cut can leave at the end of the log, and with which the server would not start. Every command
+# ends with a line break, so they are no part of a complete one. Zeros before later commands are other damage, and remain.
+cut_zeros() {
+  local name log length copy
+  for name in $(awk '$6 == "i" { names = $2 " " names } END { print names }' appendonlydir/appendonly.aof.manifest); do
+    log=appendonlydir/$name
+    length=$(length_before_zeros "$log")
+    if ((length < $(stat -c %s "$log"))); then
+      copy=$PWD/$name.damaged-$(date -u +%Y-%m-%dT%H-%M-%SZ)
+      if ! { cp "$log" "$copy" && sync "$copy"; }; then
+        rm -f "$copy"
+        echo "The file $log ends in zeros, and cannot be copied before its repair: grow the volume." | tee /dev/termination-log
+        return 1
+      fi
+      truncate -s "$length" "$log"
+      echo "Warning: $log ended in zeros, as after a power cut. They were cut off. The original is $copy: delete it when you like."
+    fi
+    ((length == 0)) || break
+  done
+}
+
+[[ ! -e appendonlydir/appendonly.aof.manifest ]] || cut_zeros
+
 if [[ $HOSTNAME != "$NAME-0" ]]; then
   options+=(--replicaof "$primary" 6379)
 elif [[ -e restore.rdb ]] && valkey-check-rdb restore.rdb; then
