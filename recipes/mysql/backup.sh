@@ -5,7 +5,7 @@ options=(-h "$HOST" --user="$USERNAME" --default-character-set=utf8mb4 --max-all
 session="SET sql_mode = '', time_zone = '+00:00', group_concat_max_len = 1 << 24, max_execution_time = 0, net_write_timeout = 86400,
   sql_select_limit = ~0, transaction_isolation = 'REPEATABLE-READ'"
 sql() { mysql "${options[@]}" --init-command="$session" --binary-mode --raw --quick -N --database="$DATABASE" "$@"; }
-dump() { mysqldump "${options[@]}" --single-transaction --set-gtid-purged=OFF --no-tablespaces "$@" -- "$DATABASE"; }
+dump() { mysqldump "${options[@]}" --single-transaction --set-gtid-purged=OFF --no-tablespaces "$@" "${skipped[@]}" -- "$DATABASE"; }
 save() { { sql -e "SELECT CONCAT('ALTER DATABASE COLLATE ', @@collation_database, ';')" && "$@"; } | gzip -1 >database.sql.gz; }
 
 # row_queries prints two queries for each table. One returns the beginning of an INSERT, and the other a line of values for each row.
@@ -48,6 +48,13 @@ exact_dump() {
     dump --no-data --no-create-info --events &&
     [[ $(row_queries) == "$queries" ]]
 }
+
+# mysqldump fails to look for routines and events in a database with a quote or a backslash in its name, even if it has none.
+skipped=()
+if [[ $DATABASE == *[\'\"\\]* ]]; then
+  programs=$(sql -e 'SELECT 1 FROM information_schema.routines WHERE routine_schema = DATABASE(); SHOW EVENTS')
+  [[ $programs ]] || skipped=(--skip-routines --skip-events)
+fi
 
 floats=$(sql -e "SELECT COUNT(*) FROM information_schema.columns WHERE table_schema = DATABASE() AND data_type = 'float'")
 if ((floats == 0)); then

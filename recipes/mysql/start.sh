@@ -11,6 +11,9 @@ options=("$socket" --pid-file=/tmp/mysql.pid --skip-name-resolve --host-cache-si
 options+=(--loose-log-bin-trust-function-creators)
 as_internal() { MYSQL_PWD=$INTERNAL_KEY "$@" -u radial_replication; }
 answers() { as_internal mysql -h "$1" --connect-timeout=5 -e 'DO 1' 2>/dev/null; }
+session="SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', group_concat_max_len = 1 << 24, max_execution_time = 0,
+  net_write_timeout = 86400, sql_select_limit = ~0"
+ask() { as_internal mysql -h "$1" --init-command="$session" --default-character-set=utf8mb4 --max-allowed-packet=1G --raw --quick -N; }
 # literal prints its argument as an SQL string on one line.
 literal() { printf "'%s'" "$(printf %s "$1" | sed -z "s/[\\\\']/&&/g; s/\n/\\\\n/g")"; }
 # prepared wraps a statement in a string, because the reader of the init file takes a quote between backticks for the start of one.
@@ -58,6 +61,70 @@ position() {
   echo $count
 }
 
+# float_queries prints the queries with which the server $1 writes each table that has a FLOAT again, in one transaction. They return the
+# beginning of an INSERT, and a line of values for each row.
+float_queries() {
+  ask "$1" <<'SQL'
+SELECT CONCAT('SELECT ', QUOTE(CONCAT('BEGIN; DELETE FROM ', MIN(tab), ';')), '; ',
+  'SELECT ', QUOTE(CONCAT('INSERT INTO ', MIN(tab), ' (', GROUP_CONCAT(col ORDER BY position), ') VALUES')), '; ',
+  'SELECT CONCAT("(", ', GROUP_CONCAT('IF(', col, ' <=> NULL, "NULL", ', REPLACE(CASE
+    WHEN type = 'float' THEN 'CONCAT(? + 0e0)'
+    WHEN type IN ('bit', 'enum', 'set') THEN 'CONCAT(CAST(? AS UNSIGNED))'
+    WHEN type REGEXP 'char|text|binary|blob|geom|point|linestring|polygon|vector' THEN 'CONCAT("x''", HEX(?), "''")'
+    ELSE 'QUOTE(CONVERT(? USING utf8mb4))' END, '?', col), ')' ORDER BY position SEPARATOR ', ",", '),
+  ', ")") FROM ', MIN(tab), '; SELECT "COMMIT;";')
+FROM (SELECT ordinal_position position, CONVERT(data_type USING utf8mb4) type,
+    CONCAT('`', REPLACE(CONVERT(table_schema USING utf8mb4), '`', '``'), '`.`',
+      REPLACE(CONVERT(table_name USING utf8mb4), '`', '``'), '`') tab,
+    CONCAT('`', REPLACE(CONVERT(column_name USING utf8mb4), '`', '``'), '`') col
+  FROM information_schema.columns JOIN information_schema.tables USING (table_schema, table_name)
+  WHERE table_schema <> 'mysql' AND engine = 'InnoDB' AND generation_expression = '') columns
+GROUP BY HEX(tab) HAVING SUM(type = 'float')
+SQL
+}
+
+# inserts joins those lines to statements of a megabyte. It fails at the NULL that takes the place of a row above max_allowed_packet.
+inserts() {
+  LC_ALL=C awk '/^NULL$/ { exit 1 }
+    size && (!/^\(/ || size + length($0) > 1000000) { print ";"; size = 0 }
+    /^INSERT INTO / { beginning = $0; next }
+    /^\(/ { printf "%s%s", size ? "," : beginning " ", $0; size += length($0); next }
+    { print }'
+}
+
+# load_from loads all data of the server $1 into the temporary one.
+load_from() {
+  local floats programs zones table
+  local dump=(as_internal mysqldump -h "$1" --all-databases --single-transaction --max-allowed-packet=1G)
+  local whole=("${dump[@]}" --routines --events --set-gtid-purged=ON --source-data=2)
+  local load=(mysql "$socket" -u root --max-allowed-packet=1G)
+
+  # A source without time zones may be loading them, which would break the dump. This server then loads its own.
+  zones=$(ask "$1" <<<'SELECT COUNT(*) FROM mysql.time_zone_name')
+  for table in time_zone{,_name,_transition,_transition_type,_leap_second}; do
+    ((zones > 0)) || whole+=("--ignore-table=mysql.$table")
+  done
+
+  # mysqldump fails to look for routines and events in a database with a quote or a backslash in its name, even if it has none.
+  if [[ $DATABASE == *[\'\"\\]* ]]; then
+    programs=$(ask "$1" <<<"SELECT 1 FROM information_schema.routines WHERE routine_schema <> 'sys';
+      SELECT 1 FROM information_schema.events")
+    [[ $programs ]] || whole+=(--skip-routines --skip-events)
+  fi
+
+  # mysqldump rounds a FLOAT to six digits. A replica does not change while its primary is down, so its rows can be read a second time.
+  floats=$(float_queries "$1")
+  if [[ -z $floats || $1 == "$primary" ]]; then
+    "${whole[@]}" | "${load[@]}"
+    [[ -z $floats ]] || echo "Warning: the FLOAT values in this copy are rounded to six digits."
+    return
+  fi
+  load+=(--binary-mode --default-character-set=utf8mb4 --init-command="$session, sql_log_bin = 0, foreign_key_checks = 0")
+  "${whole[@]}" --skip-triggers | "${load[@]}"
+  ask "$1" <<<"$floats" | inserts | "${load[@]}" || echo "Warning: some FLOAT values in this copy are rounded to six digits."
+  "${dump[@]}" --no-data --no-create-info --no-create-db --set-gtid-purged=OFF | "${load[@]}"
+}
+
 # copy_from waits for the server $1 and copies its data. Until that answers, an empty primary can ask this server for
 # its position, which is 0. Nobody else can log in over the network.
 copy_from() {
@@ -73,8 +140,7 @@ copy_from() {
     mysql "$socket" -u root <<<"SET sql_log_bin = 0; DROP USER radial_replication;"
   fi
   echo "The volume is empty: copying the data from $1."
-  as_internal mysqldump -h "$1" --all-databases --single-transaction --routines --events --set-gtid-purged=ON \
-    --source-data=2 --max-allowed-packet=1G | mysql "$socket" -u root --max-allowed-packet=1G
+  load_from "$1"
   kill $server
   wait $server
 }
@@ -123,6 +189,7 @@ fi
 {
   echo "SET NAMES utf8mb4;"
   echo "SET sql_log_bin = 0, sql_mode = '';"
+  echo "SET collation_server = @@global.collation_server;" # This session begins with the built-in one, not that of my.cnf.
   if [[ -e $data/unprivileged ]]; then
     administrator root@localhost "$INTERNAL_KEY"
     administrator radial_admin "$INTERNAL_KEY"

@@ -44,7 +44,13 @@ count() {
 
 is_mariadb() { [[ $(sql -e 'SELECT VERSION()' </dev/null) == *MariaDB* ]]; }
 
+# mysqldump fails to look for routines and events in a database with a quote or a backslash in its name, even if it has none.
 dump_with() {
+  local programs
+  if [[ $DATABASE == *[\'\"\\]* ]]; then
+    programs=$(sql -e 'SELECT 1 FROM information_schema.routines WHERE routine_schema = DATABASE(); SHOW EVENTS' </dev/null) || return
+    [[ $programs ]] || set -- "$@" --skip-routines --skip-events
+  fi
   mysqldump "${options[@]}" --single-transaction --hex-blob --no-tablespaces --set-gtid-purged=OFF --column-statistics=0 \
     --skip-add-locks --skip-add-drop-table "$@" -- "$DATABASE"
 }
