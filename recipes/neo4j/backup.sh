@@ -1,7 +1,35 @@
-# Exports the database as Cypher statements, because Community Edition has no online backup. Base64 protects them from
-# the shell's quoting.
+# Exports the database as Cypher statements, because Community Edition has no online backup. Encodings protect them from the quoting of
+# cypher-shell.
 set -euo pipefail
-NEO4J_USERNAME=$USERNAME NEO4J_PASSWORD=$PASSWORD cypher-shell -a "bolt://$HOST:7687" -d "$DATABASE" --format plain '
-  CALL apoc.export.cypher.all(null, {streamStatements: true}) YIELD cypherStatements
-  RETURN apoc.text.base64Encode(coalesce(cypherStatements, "")) AS statements' |
-  tail -n +2 | tr -d '"' | base64 -d | gzip -1 >database.cypher.gz
+work=$(mktemp -d)
+cypher() {
+  NEO4J_USERNAME=$USERNAME NEO4J_PASSWORD=$PASSWORD cypher-shell -a "bolt://$HOST:7687" -d "$DATABASE" --format plain "$1" |
+    tail -n +2 | tr -d '"'
+}
+
+# APOC leaves out the options and the names of indexes. Each database has the lookup indexes, and a constraint brings its own.
+cypher 'SHOW INDEXES YIELD type, owningConstraint, createStatement WHERE type <> "LOOKUP" AND owningConstraint IS NULL
+  RETURN replace(replace(replace(replace(createStatement, "%", "%25"), "\\", "%5c"), "\"", "%22"), "\n", "%0a") AS statement' |
+  while IFS= read -r statement; do printf '%b;\n' "${statement//%/\\x}"; done >"$work/indexes"
+
+# The first transaction of an export has its schema.
+with_own_indexes() {
+  LC_ALL=C sed -E -e "1 r $work/indexes" -e '1,/^:commit$/ { /^CREATE [A-Z]+ INDEX / { :more; /[])];$/! { N; b more }; d } }'
+}
+
+cypher 'CALL apoc.export.cypher.all(null, {streamStatements: true})
+  YIELD cypherStatements, nodes, relationships, batchSize, batches, source
+  RETURN apoc.text.base64Encode(coalesce(cypherStatements, "")) AS statements, nodes, relationships, batchSize, batches, source' |
+  LC_ALL=C sed -n -e 's/, /\n/; P; s/^[^\n]*\n//' -e "w $work/counts" | base64 -d | with_own_indexes | gzip -1 >database.cypher.gz
+
+# APOC ends its stream normally after an error. Only its final row counts a batch that is not full. source has the counts from before.
+read -r nodes relationships size batches all_nodes all_relationships < <(tail -n 1 "$work/counts" | tr -cs 0-9 ' ' && echo)
+if [[ -z $all_relationships ]] || ((batches <= (nodes + relationships) / size)); then
+  echo "The export has ended without its final counts. Check the server's log and memory." >&2
+  exit 1
+fi
+if ((nodes < all_nodes || relationships < all_relationships)); then
+  echo "The export has only $nodes of $all_nodes nodes and $relationships of $all_relationships relationships." \
+    "A deletion during an export makes it skip other data, so back up while nothing deletes." >&2
+  exit 1
+fi
