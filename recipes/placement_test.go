@@ -13,6 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/testenv/podtest"
 )
 
+const doNotEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict: 'false', karpenter.sh/do-not-disrupt: 'true'"
+
 // These are parts of the parameter pod, as entries of a map in YAML.
 const (
 	podMetadata = "labels: {team: shop}, annotations: {mesh.test/inject: 'false'}, "
@@ -64,9 +66,9 @@ func TestThePlacementReachesEachServerAndItsJobs(t *testing.T) {
 			wantEntries(t, r.Pod, "/metadata/annotations", "mesh.test/inject: 'false'")
 			for _, job := range r.Objects("CronJob") {
 				name := core.StringAt(job, "metadata", "name")
-				metadata := "labels: {team: shop, app.kubernetes.io/instance: %s}, annotations: {mesh.test/inject: 'false'}"
+				metadata := "labels: {team: shop, app.kubernetes.io/instance: %s}, annotations: {mesh.test/inject: 'false', " + doNotEvict + "}"
 				if strings.HasSuffix(name, "-verify") {
-					metadata = "labels: {app.kubernetes.io/instance: %s}, annotations: null"
+					metadata = "labels: {app.kubernetes.io/instance: %s}, annotations: {" + doNotEvict + "}"
 				}
 				wantEntries(t, job, "/spec/jobTemplate/spec/template/metadata", fmt.Sprintf(metadata, name))
 				wantEntries(t, job, "/spec/jobTemplate/spec/template/spec", jobFields)

@@ -3,7 +3,7 @@ metadata description = 'A MongoDB replica set with one user.'
 // A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
 metadata radial = { product: 'mongodb' }
 
-import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
+import { backupVolumeOf, bucketProblems, bucketVariables, doNotEvict, jobCommand, originVariables } from '../shared/backups.bicep'
 import {
   hasInitSql
   hasRun
@@ -489,7 +489,7 @@ resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
         template: {
           metadata: {
             labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
-            annotations: jobPlacement.?annotations
+            annotations: { ...(jobPlacement.?annotations ?? {}), ...doNotEvict }
           }
           spec: {
             nodeSelector: jobPlacement.?nodeSelector
@@ -560,7 +560,7 @@ resource verify 'batch/CronJob@v1' = if (!empty(backupVerifySchedule)) {
         backoffLimit: 1
         activeDeadlineSeconds: 21600
         template: {
-          metadata: { labels: { 'app.kubernetes.io/instance': '${name}-verify' } }
+          metadata: { labels: { 'app.kubernetes.io/instance': '${name}-verify' }, annotations: doNotEvict }
           spec: {
             nodeSelector: jobPlacement.?nodeSelector
             tolerations: jobPlacement.?tolerations

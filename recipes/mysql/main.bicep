@@ -3,7 +3,7 @@ metadata description = 'A MySQL server with one database and optional read repli
 // A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
 metadata radial = { product: 'mysql' }
 
-import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
+import { backupVolumeOf, bucketProblems, bucketVariables, doNotEvict, jobCommand, originVariables } from '../shared/backups.bicep'
 import {
   hasInitSql
   hasRun
@@ -506,7 +506,7 @@ resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
         template: {
           metadata: {
             labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
-            annotations: jobPlacement.?annotations
+            annotations: { ...(jobPlacement.?annotations ?? {}), ...doNotEvict }
           }
           spec: {
             nodeSelector: jobPlacement.?nodeSelector
@@ -577,7 +577,7 @@ resource verify 'batch/CronJob@v1' = if (!empty(backupVerifySchedule)) {
         backoffLimit: 1
         activeDeadlineSeconds: 21600
         template: {
-          metadata: { labels: { 'app.kubernetes.io/instance': '${name}-verify' } }
+          metadata: { labels: { 'app.kubernetes.io/instance': '${name}-verify' }, annotations: doNotEvict }
           spec: {
             nodeSelector: jobPlacement.?nodeSelector
             tolerations: jobPlacement.?tolerations

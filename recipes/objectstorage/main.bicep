@@ -3,7 +3,7 @@ metadata description = 'An S3 bucket, served by the Versity S3 Gateway.'
 // A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
 metadata radial = { product: 'objectstorage' }
 
-import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
+import { backupVolumeOf, bucketProblems, bucketVariables, doNotEvict, jobCommand, originVariables } from '../shared/backups.bicep'
 import { keptContainer, keptProbe, onlyKept } from '../shared/earlier.bicep'
 import { Pod, jobPlacementOf, moveProblem, placementOf, placementProblems, placementRecord } from '../shared/placement.bicep'
 import { claimAnnotations, claimSpec, containerSecurity, podSecurityOf, variablesOf } from '../shared/pods.bicep'
@@ -372,7 +372,7 @@ resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
         template: {
           metadata: {
             labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
-            annotations: jobPlacement.?annotations
+            annotations: { ...(jobPlacement.?annotations ?? {}), ...doNotEvict }
           }
           spec: {
             nodeSelector: jobPlacement.?nodeSelector

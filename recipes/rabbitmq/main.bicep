@@ -3,7 +3,7 @@ metadata description = 'A RabbitMQ broker or cluster with one user.'
 // A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
 metadata radial = { product: 'rabbitmq' }
 
-import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
+import { backupVolumeOf, bucketProblems, bucketVariables, doNotEvict, jobCommand, originVariables } from '../shared/backups.bicep'
 import {
   hasInitSql
   hasRun
@@ -474,7 +474,7 @@ resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
         template: {
           metadata: {
             labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
-            annotations: jobPlacement.?annotations
+            annotations: { ...(jobPlacement.?annotations ?? {}), ...doNotEvict }
           }
           spec: {
             nodeSelector: jobPlacement.?nodeSelector

@@ -6,6 +6,10 @@ import { problemIf, script } from 'text.bicep'
 @export()
 var jobCommand = ['sh', '-c', script(loadTextContent('../job.sh')), 'job']
 
+@export()
+@description('The annotations that ask the Cluster Autoscaler and Karpenter not to evict a pod in order to save a node.')
+var doNotEvict = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false', 'karpenter.sh/do-not-disrupt': 'true' }
+
 func hasHostAndBucket(parts string[]) bool =>
   contains(['http:,', 'https:,'], join(take(parts, 2), ',')) && !empty(parts[?2]) && !empty(parts[?3])
 

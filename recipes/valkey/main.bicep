@@ -3,7 +3,7 @@ metadata description = 'A Valkey server with optional read replicas.'
 // A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
 metadata radial = { product: 'valkey' }
 
-import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
+import { backupVolumeOf, bucketProblems, bucketVariables, doNotEvict, jobCommand, originVariables } from '../shared/backups.bicep'
 import {
   hasInitSql
   hasRun
@@ -488,7 +488,7 @@ resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
         template: {
           metadata: {
             labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
-            annotations: jobPlacement.?annotations
+            annotations: { ...(jobPlacement.?annotations ?? {}), ...doNotEvict }
           }
           spec: {
             nodeSelector: jobPlacement.?nodeSelector

@@ -5,6 +5,9 @@ activeDeadlineSeconds: 3600
 template:
   metadata:
     labels: {{- include "radial.labels" (dict "root" . "name" "radial-backup") | nindent 6 }}
+    annotations:
+      cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+      karpenter.sh/do-not-disrupt: "true"
   spec:
     restartPolicy: Never
     serviceAccountName: radial-backup

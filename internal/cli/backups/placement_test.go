@@ -39,6 +39,9 @@ func TestEveryPodInheritsThePlacementOfItsServer(t *testing.T) {
 		if want := name != "verify"; (pod.Labels["team"] != "") != want || (pod.Annotations["inject"] != "") != want {
 			t.Errorf("%s has %v and %v, want those of the server: %t", name, pod.Labels, pod.Annotations, want)
 		}
+		if a := pod.Annotations; a["karpenter.sh/do-not-disrupt"] != "true" || a["cluster-autoscaler.kubernetes.io/safe-to-evict"] != "false" {
+			t.Errorf("%s has the annotations %v, want those that ask autoscalers not to evict it", name, a)
+		}
 		if name != "list" && pod.Labels["app.kubernetes.io/instance"] == "db" {
 			t.Errorf("%s has the label by which the Services and the budget select the servers", name)
 		}

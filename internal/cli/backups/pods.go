@@ -308,10 +308,15 @@ func (s Server) newPod(c corev1.Container, volumes ...corev1.Volume) corev1.PodT
 }
 
 func newPod(security *corev1.PodSecurityContext, c corev1.Container, volumes ...corev1.Volume) corev1.PodTemplateSpec {
-	return corev1.PodTemplateSpec{Spec: corev1.PodSpec{
+	return corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: doNotEvict()}, Spec: corev1.PodSpec{
 		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 		SecurityContext: security, Containers: []corev1.Container{c}, Volumes: volumes,
 	}}
+}
+
+// doNotEvict returns the annotations that ask the Cluster Autoscaler and Karpenter not to evict a pod in order to save a node.
+func doNotEvict() map[string]string {
+	return map[string]string{"cluster-autoscaler.kubernetes.io/safe-to-evict": "false", "karpenter.sh/do-not-disrupt": "true"}
 }
 
 // step returns the container that runs a step of the Jobs' script.

@@ -11,7 +11,6 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/remotecommand"
 
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -44,9 +43,7 @@ func (s Server) ShellPod() corev1.PodTemplateSpec {
 	memory := volume("client", "")
 	memory.EmptyDir.Medium = corev1.StorageMediumMemory
 
-	pod := s.newPod(client, memory, volume("tmp", ""))
-	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, "cluster-autoscaler.kubernetes.io/safe-to-evict", "false")
-	return pod
+	return s.newPod(client, memory, volume("tmp", ""))
 }
 
 // OpenSource starts a shell for reading a server.

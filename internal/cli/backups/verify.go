@@ -105,7 +105,7 @@ func (s Server) VerifyPod(from Location, b Backup, room Room) (corev1.PodTemplat
 	fetch.Resources = verify.Resources
 
 	pod := s.pod(fetch, verify, volumes...)
-	pod.Labels, pod.Annotations = map[string]string{"app.kubernetes.io/instance": product.Verify.NameFor(s.name)}, nil
+	pod.Labels, pod.Annotations = map[string]string{"app.kubernetes.io/instance": product.Verify.NameFor(s.name)}, doNotEvict()
 	return pod, nil
 }
 
