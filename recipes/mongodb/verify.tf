@@ -50,7 +50,10 @@ resource "kubernetes_cron_job_v1" "verify" {
         backoff_limit           = 1
         active_deadline_seconds = 21600
         template {
-          metadata { labels = { "app.kubernetes.io/instance" = "${local.name}-verify" } }
+          metadata {
+            labels      = { "app.kubernetes.io/instance" = "${local.name}-verify" }
+            annotations = local.do_not_evict
+          }
           spec {
             restart_policy                  = "Never"
             automount_service_account_token = false

@@ -55,6 +55,9 @@ variable "backupImage" {
 }
 
 locals {
+  # These ask the Cluster Autoscaler and Karpenter not to evict a pod in order to save a node.
+  do_not_evict = { "cluster-autoscaler.kubernetes.io/safe-to-evict" = "false", "karpenter.sh/do-not-disrupt" = "true" }
+
   client_image = try(local.server.client_image, local.image)
   has_bucket   = var.backupBucket != ""
   # With a bucket, the claim holds a backup during its upload. Setting a bucket thus deletes no earlier backups.
@@ -172,7 +175,10 @@ resource "kubernetes_cron_job_v1" "backup" {
         backoff_limit           = 2
         active_deadline_seconds = 21600 # A backup that hangs must not block all later ones.
         template {
-          metadata { labels = { "app.kubernetes.io/instance" = "${local.name}-backup" } }
+          metadata {
+            labels      = { "app.kubernetes.io/instance" = "${local.name}-backup" }
+            annotations = local.do_not_evict
+          }
           spec {
             restart_policy                  = "Never"
             automount_service_account_token = false
