@@ -46,6 +46,21 @@ type Product struct {
 	AtomicRestore bool
 	// DropCopy has the SQL that removes the copy of the data which an interrupted restore may leave on the server.
 	DropCopy string
+
+	// StartComment is in the start script of every version of its recipe, and tells that script from one of the user.
+	StartComment string
+	// ScriptFixes lists what an existing server gets only with the parameter updateScripts.
+	ScriptFixes []ScriptFix
+}
+
+// ScriptFix is a correction of a start script or of a readiness probe.
+type ScriptFix struct {
+	// Marker is a text that only the corrected scripts have.
+	Marker string
+	// Fault says what a server without the correction does. It follows the server's name in a sentence.
+	Fault string
+	// OnlyReplicated means that a single server does not need it.
+	OnlyReplicated bool
 }
 
 // Eviction names the settings with which a server deletes keys when its memory is full.

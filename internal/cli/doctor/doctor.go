@@ -124,6 +124,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.start(ctx, "Recipes", e.checkRecipes)
 		e.start(ctx, "PVCs", e.checkClaims)
 		e.start(ctx, "PodDisruptionBudgets", e.checkBudgets)
+		e.start(ctx, "start scripts", e.noteOutdatedScripts)
 		e.start(ctx, "DeploymentTemplates", e.checkTemplates)
 		e.startWorkloadChecks(ctx)
 		e.startGitOpsChecks(ctx)

@@ -1,0 +1,86 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/utils/ptr"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/product"
+)
+
+const scriptsGuide = "docs/reference/data-services.md#start-scripts"
+
+// noteOutdatedScripts names each bundled server whose scripts lack a fix. These are notes, because only the owner of a server knows when a
+// restart suits.
+func (e *examination) noteOutdatedScripts(ctx context.Context) error {
+	bundled := func(ctx context.Context, o metav1.ListOptions) (*appsv1.StatefulSetList, error) {
+		o.LabelSelector = "app.kubernetes.io/managed-by=radial"
+		return e.kube.AppsV1().StatefulSets(e.Namespace).List(ctx, o)
+	}
+	err := eachItem(ctx, bundled, func(o runtime.Object) error {
+		if text := describeOutdatedScripts(o.(*appsv1.StatefulSet)); text != "" {
+			e.note(text)
+		}
+		return nil
+	})
+	if apierrors.IsForbidden(err) { // A skipped check would fail --strict, which a note must not.
+		return nil
+	}
+	return err
+}
+
+// describeOutdatedScripts returns the note for a server that needs updateScripts, and otherwise "".
+func describeOutdatedScripts(set *appsv1.StatefulSet) string {
+	p := product.Named(product.OfLabels(set.Labels))
+	scripts := bundledScripts(set, p)
+	if scripts == "" {
+		return ""
+	}
+
+	var faults []string
+	for _, fix := range p.ScriptFixes {
+		applies := !fix.OnlyReplicated || ptr.Deref(set.Spec.Replicas, 1) > 1
+		if applies && !strings.Contains(scripts, fix.Marker) {
+			faults = append(faults, fix.Fault)
+		}
+	}
+	if len(faults) == 0 {
+		return ""
+	}
+
+	server := "StatefulSet " + set.Namespace + "/" + set.Name
+	if owner, err := core.ParseID(set.Annotations[radapp.AnnotationOwner]); err == nil {
+		server = owner.Name() + " with " + server
+	}
+	effect := "restarts it"
+	if len(set.Spec.VolumeClaimTemplates) == 0 {
+		effect = "restarts it and so loses all its data, because it has no volume"
+	}
+	return fmt.Sprintf("%s %s: give it this version's recipe and the parameter updateScripts, which %s (%s)",
+		server, strings.Join(faults, ", and "), effect, scriptsGuide)
+}
+
+// bundledScripts returns the start script and the readiness probe of a server, or "" if they do not come from the product's recipe.
+func bundledScripts(set *appsv1.StatefulSet, p product.Product) string {
+	isStartScript := func(arg string) bool { return p.StartComment != "" && strings.Contains(arg, p.StartComment) }
+	for _, c := range set.Spec.Template.Spec.Containers {
+		if !slices.ContainsFunc(c.Command, isStartScript) {
+			continue
+		}
+		scripts := c.Command
+		if probe := c.ReadinessProbe; probe != nil && probe.Exec != nil {
+			scripts = slices.Concat(scripts, probe.Exec.Command)
+		}
+		return strings.Join(scripts, "\n")
+	}
+	return ""
+}
