@@ -17,6 +17,20 @@
         bundled server to zero or deleting its StatefulSet lets Kubernetes delete its PVCs. The rollout restarts no server, wakes no
         stopped one and needs no approval. `radial doctor` names the databases that are still at risk.
     - topic: data
+      critical: true
+      text: >-
+        Existing servers of PostgreSQL, MongoDB, RabbitMQ, Redis, Valkey and replicated MySQL get their fixes only with
+        [`updateScripts`](reference/data-services.md#start-scripts), and `radial doctor` names them. That restarts a server, and empties one
+        without a volume. A RabbitMQ that has lost its majority then has no endpoints.
+    - topic: data
+      critical: true
+      text: >-
+        An earlier backup of Neo4j may be incomplete, and lacks the options and most names of indexes. It can still be restored, but take a
+        new one after the rollout. A deletion during a backup can now fail it.
+    - topic: data
+      text: >-
+        The pods of backups, restores and copies now keep the Cluster Autoscaler and Karpenter from removing their node.
+    - topic: data
       text: >-
         With `--keep-data`, deleting a PVC no longer resets a database at its next run, because the kept volume returns. Purge that too.
         A recovery window that ends during an outage is now extended in every environment.
@@ -122,7 +136,7 @@
     - topic: data
       text: >-
         The time of a bundled server's last backup, also in `radial_backup_last_success_timestamp_seconds`, is now the start of its Job. A
-        restore that is overwriting data holds up the drain of its node until it ends, for at most six hours.
+        restore that is overwriting data holds up the drain of its node until it ends, for at most six hours or what the platform allows.
     - topic: data
       text: >-
         `radial why` and `radial doctor` run `df` in the pods of databases if you may create `pods/exec`. A full disk fails `doctor --strict`.
