@@ -209,7 +209,8 @@ database-servers:
 	@tools/conda-package.sh $(BIN)/databases/valkey-9.1 valkey-server 9.1.0
 	@tools/conda-package.sh $(BIN)/databases/rabbitmq-4.2 rabbitmq-server 4.2.5
 	@tools/conda-package.sh $(BIN)/databases/rclone rclone 1.73.3
-	@[ "$$(id -u)" != 0 ] || tools/install.sh iproute2
+	@[ "$$(id -u)" != 0 ] || tools/install.sh iproute2 locales gawk mawk
+	@[ "$$(id -u)" != 0 ] || command -v busybox >/dev/null || tools/install.sh busybox
 
 .PHONY: real-bicep
 real-bicep: ## Install Microsoft's Bicep compiler from conda-forge into bin/ (700 MB), if micromamba is available

@@ -156,9 +156,10 @@ func TestServersKeepTheirData(t *testing.T) {
 		r := newRunning(t, "rabbitmq")
 		r.scale(3)
 		r.write("one", 2)
+		r.exec(2, `users=$(rabbitmqctl list_users); [[ $users != *guest* ]]`) // The image would admit that user from anywhere.
 		r.pod(1).Kill()
 		r.pod(2).Kill()
-		r.mustFailProbe(0, "majority")
+		r.mustFailProbe(0, "not connected to a majority")
 		r.rebuildMember()
 		wait.For(t, "the queue has a replica on the first node again", func() error {
 			out, err := r.pod(0).Exec(`rabbitmqctl list_queues online`)
@@ -168,6 +169,9 @@ func TestServersKeepTheirData(t *testing.T) {
 	t.Run("mysql", func(t *testing.T) {
 		r := newRunning(t, "mysql")
 		r.scale(2)
+		if restarts := r.pod(1).Restarts(); restarts > 0 {
+			t.Errorf("the replica of a new primary has restarted %d times", restarts)
+		}
 		// This client neither uses TLS nor asks for the server's key, like Node's mysql2.
 		r.exec(0, mysql+`--ssl-mode=DISABLED -e 'DO 1'`)
 		r.rebuildPrimary()

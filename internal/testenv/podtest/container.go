@@ -12,7 +12,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
@@ -24,6 +26,13 @@ import (
 //go:embed enter.sh
 var enterScript string
 
+const (
+	// machine is the folder in which enterScript mounts the machine's tools.
+	machine = "/opt/machine/"
+	// openFiles is the soft limit that a container gets from containerd 2.
+	openFiles = "1024"
+)
+
 // container is one run of a container.
 type container struct {
 	*process.Child
@@ -33,6 +42,8 @@ type container struct {
 	first   *os.Process // the process that has the id 1 in the container
 	// prefix precedes each command in the container. It sets the user, the working directory and the variables.
 	prefix []string
+	// started is set once the startup probe has succeeded.
+	started atomic.Bool
 }
 
 // startContainer starts a container in a new root directory.
@@ -41,18 +52,20 @@ func (p *Pod) startContainer(spec corev1.Container, limited cgroup) (*container,
 	own := ptr.Deref(spec.SecurityContext, corev1.SecurityContext{})
 	user, group := ptr.Deref(cmp.Or(own.RunAsUser, pod.RunAsUser), 0), ptr.Deref(cmp.Or(own.RunAsGroup, pod.RunAsGroup), 0)
 	root, programs := filepath.Join(p.dir, "root"), p.images[spec.Image]
-	mounts, mountErr := p.mounts(spec, int(ptr.Deref(pod.FSGroup, 0)))
+	rootErr := p.writeRoot(root, programs, user)
+	mounts, mountErr := p.mounts(spec, root, int(ptr.Deref(pod.FSGroup, 0)))
 	env, envErr := p.environment(spec)
-	if err := errors.Join(mountErr, envErr, p.writeRoot(root, user, group), programs.writePrograms(root, "")); err != nil {
+	if err := errors.Join(rootErr, mountErr, envErr); err != nil {
 		return nil, err
 	}
 	if len(spec.Command) == 0 {
 		return nil, fmt.Errorf("a container without a command: %w", errUnsupported)
 	}
 	c := &container{spec: spec, address: p.link.address, cgroup: limited, prefix: []string{
-		"setpriv", fmt.Sprint("--reuid=", user), fmt.Sprint("--regid=", group), fmt.Sprint("--groups=", ptr.Deref(pod.FSGroup, group)),
+		machine + "prlimit", "--nofile=" + openFiles + ":",
+		machine + "setpriv", fmt.Sprint("--reuid=", user), fmt.Sprint("--regid=", group), fmt.Sprint("--groups=", ptr.Deref(pod.FSGroup, group)),
 		"--no-new-privs", "--bounding-set=-all", "--pdeathsig=KILL",
-		"env", "-i", "--chdir=" + cmp.Or(spec.WorkingDir, "/"), "--", "HOME=/tmp", "HOSTNAME=" + p.Name,
+		machine + "env", "-i", "--chdir=" + cmp.Or(spec.WorkingDir, "/"), "--", "HOME=" + programs.accountOf(user).home, "HOSTNAME=" + p.Name,
 	}}
 	c.prefix = append(c.prefix, programs.environment()...)
 	for name, value := range env {
@@ -60,7 +73,10 @@ func (p *Pod) startContainer(spec corev1.Container, limited cgroup) (*container,
 	}
 	args := []string{"unshare", "--mount", "--pid", "--uts", "--ipc", "--kill-child", "sh", "-c", enterScript, "sh", root, p.Name}
 	// The programs are mounted last, because a volume may cover the path of the checkout.
-	args = slices.Concat(args, mounts, programs.mounts(), []string{"--"}, c.prefix)
+	for _, m := range append(mounts, programs.mounts()...) {
+		args = append(args, m.source, m.target, m.mode)
+	}
+	args = slices.Concat(args, []string{"--"}, c.prefix)
 	for _, arg := range slices.Concat(spec.Command, spec.Args) {
 		args = append(args, expand(arg, env))
 	}
@@ -97,14 +113,22 @@ func (c *container) start(cmd *exec.Cmd, logPath string) error {
 }
 
 // writeRoot replaces the root directory with one that has only what enterScript does not mount.
-func (p *Pod) writeRoot(root string, user, group int64) error {
-	err := os.RemoveAll(root)
+func (p *Pod) writeRoot(root string, from image, user int64) error {
+	var users, groups string
+	for _, id := range slices.Compact([]int64{0, from.user.id, user}) {
+		if a := from.accountOf(id); a.name != "" {
+			users += fmt.Sprintf("%s:x:%d:%[2]d::%s:/bin/sh\n", a.name, a.id, a.home)
+			groups += fmt.Sprintf("%s:x:%d:\n", a.name, a.id)
+		}
+	}
+
+	err := errors.Join(os.RemoveAll(root), from.write(root, ""))
 	for _, dir := range []string{"etc", "tmp", "proc", "dev/shm", "var/tmp"} {
 		err = errors.Join(err, os.MkdirAll(filepath.Join(root, dir), 0o755))
 	}
 	for name, content := range map[string]string{
-		"etc/passwd":          fmt.Sprintf("root:x:0:0::/tmp:/bin/sh\npod:x:%d:%d::/tmp:/bin/sh\n", user, group),
-		"etc/group":           fmt.Sprintf("root:x:0:\npod:x:%d:\n", group),
+		"etc/passwd":          users,
+		"etc/group":           groups,
 		"etc/nsswitch.conf":   "hosts: files\npasswd: files\ngroup: files\n",
 		"etc/resolv.conf":     "",
 		"dev/termination-log": "",
@@ -118,15 +142,16 @@ func (p *Pod) writeRoot(root string, user, group int64) error {
 func (c *container) signal(s syscall.Signal) { _ = c.first.Signal(s) } // It may have exited already.
 
 // exec runs a command in the container and returns its standard output.
-func (c *container) exec(command []string) (string, error) {
+func (c *container) exec(command []string, timeout time.Duration) (string, error) {
 	var out, problems bytes.Buffer
-	if err := c.stream(command, nil, &out, &problems); err != nil {
+	if err := c.stream(command, timeout, nil, &out, &problems); err != nil {
 		return out.String(), fmt.Errorf("%w: %s%s", err, &out, &problems)
 	}
 	return out.String(), nil
 }
 
-func (c *container) stream(command []string, in io.Reader, out, problems io.Writer) error {
+// stream runs a command in the container. At the timeout it kills only that process, as containerd does, and leaves its children.
+func (c *container) stream(command []string, timeout time.Duration, in io.Reader, out, problems io.Writer) error {
 	select {
 	case <-c.Done(): // Its process id may belong to another process by now.
 		return errors.New("the container has exited")
@@ -134,13 +159,26 @@ func (c *container) stream(command []string, in io.Reader, out, problems io.Writ
 	}
 	enter := []string{
 		"nsenter", "--target", strconv.Itoa(c.first.Pid), "--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd", "--",
-		"timeout", "--signal=KILL", fmt.Sprint(wait.Timeout.Seconds()),
+		machine + "timeout", "--foreground", "--signal=KILL", fmt.Sprint(timeout.Seconds()),
 	}
 	args := c.cgroup.command(slices.Concat(enter, c.prefix, command))
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdin = in
 	cmd.Stdout, cmd.Stderr = out, problems
+	cmd.WaitDelay = timeout // The children may keep the streams open.
 	return cmd.Run()
+}
+
+// probeStart runs the startup probe, unless that has succeeded already.
+func (c *container) probeStart() error {
+	if c.started.Load() {
+		return nil
+	}
+	err := c.probe(c.spec.StartupProbe)
+	if err == nil {
+		c.started.Store(true)
+	}
+	return err
 }
 
 // probe runs a probe once. A missing probe succeeds.
@@ -148,9 +186,9 @@ func (c *container) probe(probe *corev1.Probe) (err error) {
 	switch {
 	case probe == nil:
 	case probe.Exec != nil:
-		_, err = c.exec(probe.Exec.Command)
+		_, err = c.exec(probe.Exec.Command, time.Duration(cmp.Or(probe.TimeoutSeconds, 1))*time.Second)
 	case probe.TCPSocket != nil:
-		_, err = c.exec([]string{"/bin/bash", "-c", `: <"/dev/tcp/$0/$1"`, c.address, probe.TCPSocket.Port.String()})
+		_, err = c.exec([]string{machine + "bash", "-c", `: <"/dev/tcp/$0/$1"`, c.address, probe.TCPSocket.Port.String()}, wait.Timeout)
 	default:
 		err = fmt.Errorf("a probe other than exec and tcpSocket: %w", errUnsupported)
 	}

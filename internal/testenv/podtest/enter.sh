@@ -1,6 +1,6 @@
 # enter.sh ROOT HOSTNAME [SOURCE TARGET ro|rw]... -- COMMAND... runs as the first process of new namespaces. It mounts the
-# machine's programs and the given folders below ROOT, writes its process id on the machine to the descriptor 3, and runs
-# the command in ROOT.
+# machine's libraries and the given folders below ROOT, writes its process id on the machine to the descriptor 3, and runs
+# the command in ROOT. The machine's own tools are in /opt/machine, outside the PATH.
 set -eu
 read -r pid _ </proc/self/stat
 root=$1
@@ -14,9 +14,11 @@ bind() {
   mount --no-mtab --bind -o "$3" "$1" "$root$2"
 }
 
-for path in /usr /bin /sbin /lib /lib64 /etc/alternatives /etc/ld.so.cache /sys; do
-  if [ -L $path ]; then cp -P $path "$root$path"; elif [ -e $path ]; then bind $path $path ro; fi
+for name in bin sbin lib lib64; do ln -s usr/$name "$root/$name"; done
+for path in /usr/lib/*-linux-gnu /usr/lib/ld-* /usr/lib64 /usr/share /etc/ld.so.cache /sys; do
+  [ ! -e "$path" ] || bind "$path" "$path" ro
 done
+bind /usr/bin /opt/machine ro
 for name in null zero random urandom; do bind /dev/$name /dev/$name rw; done
 mount --no-mtab -t proc proc "$root/proc"
 ln -s /proc/self/fd "$root/dev/fd"
@@ -33,4 +35,4 @@ while [ "$1" != -- ]; do
   shift 3
 done
 shift
-exec chroot "$root" sh -c 'echo "$0" >&3 && exec "$@" 3>&-' "$pid" "$@"
+exec chroot "$root" /opt/machine/sh -c 'echo "$0" >&3 && exec "$@" 3>&-' "$pid" "$@"

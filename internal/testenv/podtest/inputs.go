@@ -99,17 +99,21 @@ func (p *Pod) source(from *corev1.EnvVarSource, c corev1.Container) (values map[
 	return values, key, optional, err
 }
 
-// mounts prepares the volumes of a container, and returns their arguments for enterScript.
-func (p *Pod) mounts(spec corev1.Container, fsGroup int) ([]string, error) {
-	var args []string
-	for _, mount := range spec.VolumeMounts {
-		at := slices.IndexFunc(p.template.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name })
+// mount puts a file or a folder of the machine into a container. Its mode is ro or rw.
+type mount struct{ source, target, mode string }
+
+// mounts prepares the volumes of a container. As in containerd, a volume that its image declares hides that folder of a pod's volume,
+// unless the pod mounts one at exactly that path.
+func (p *Pod) mounts(spec corev1.Container, root string, fsGroup int) ([]mount, error) {
+	var all []mount
+	for _, m := range spec.VolumeMounts {
+		at := slices.IndexFunc(p.template.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == m.Name })
 		if at < 0 {
-			return nil, fmt.Errorf("the pod has no volume %s", mount.Name)
+			return nil, fmt.Errorf("the pod has no volume %s", m.Name)
 		}
 		volume := p.template.Spec.Volumes[at]
 		dir, readOnly, err := p.volume(volume, fsGroup)
-		dir = filepath.Join(dir, mount.SubPath)
+		dir = filepath.Join(dir, m.SubPath)
 		if err == nil {
 			err = makeVolumeDir(dir, fsGroup)
 		}
@@ -117,12 +121,24 @@ func (p *Pod) mounts(spec corev1.Container, fsGroup int) ([]string, error) {
 			return nil, fmt.Errorf("the volume %s: %w", volume.Name, err)
 		}
 		mode := "rw"
-		if readOnly || mount.ReadOnly {
+		if readOnly || m.ReadOnly {
 			mode = "ro"
 		}
-		args = append(args, dir, mount.MountPath, mode)
+		all = append(all, mount{dir, m.MountPath, mode})
 	}
-	return args, nil
+
+	for _, target := range p.images[spec.Image].volumes {
+		if slices.ContainsFunc(all, func(m mount) bool { return m.target == target }) {
+			continue
+		}
+		dir := filepath.Join(root, ".volumes", target)
+		if err := errors.Join(os.MkdirAll(dir, 0o755), os.Chown(dir, int(p.images[spec.Image].user.id), 0)); err != nil {
+			return nil, err
+		}
+		all = append(all, mount{dir, target, "rw"})
+	}
+	slices.SortStableFunc(all, func(a, b mount) int { return len(a.target) - len(b.target) })
+	return all, nil
 }
 
 // volume returns the directory of a volume, with the files of its Secret or ConfigMap.

@@ -18,6 +18,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 const (
@@ -155,7 +156,7 @@ func (p *Pod) runContainer(ctx context.Context, spec corev1.Container, isInit bo
 
 // watchProbes waits for the startup probe, and then follows the readiness probe.
 func (p *Pod) watchProbes(ctx context.Context, running *container) {
-	for running.probe(running.spec.StartupProbe) != nil {
+	for running.probeStart() != nil {
 		if core.Pause(ctx, period) != nil {
 			return
 		}
@@ -202,11 +203,11 @@ func (p *Pod) container() (*container, error) {
 	return p.running, nil
 }
 
-// Probe runs the startup probe and the readiness probe now, and returns the first failure.
+// Probe runs the readiness probe now, after the startup probe if that has not succeeded yet. It returns the first failure.
 func (p *Pod) Probe() error {
 	running, err := p.container()
 	if err == nil {
-		err = running.probe(running.spec.StartupProbe)
+		err = running.probeStart()
 	}
 	if err == nil {
 		err = running.probe(running.spec.ReadinessProbe)
@@ -267,7 +268,7 @@ func (p *Pod) Exec(script string, args ...string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	out, err := running.exec(append([]string{"/bin/bash", "-euo", "pipefail", "-c", script, "bash"}, args...))
+	out, err := running.exec(append([]string{machine + "bash", "-euo", "pipefail", "-c", script, "bash"}, args...), wait.Timeout)
 	return strings.TrimSpace(out), err
 }
 
@@ -277,7 +278,7 @@ func (p *Pod) Stream(command []string, in io.Reader, out, problems io.Writer) er
 	if err != nil {
 		return err
 	}
-	return running.stream(command, in, out, problems)
+	return running.stream(command, wait.Timeout, in, out, problems)
 }
 
 // Disconnect drops all packets to and from the pod, until Reconnect is called.

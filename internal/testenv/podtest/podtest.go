@@ -2,7 +2,8 @@
 //
 // Each pod has a network namespace and an address, and each container has its own root directory and processes. A pod
 // gets its commands, variables, user, volumes and probes from its template. The programs are those that `make databases`
-// installs, with the machine's /usr below them, and not those of the image. The machine's network is not changed.
+// installs, with the machine's tools and libraries, laid out as in the official image. As under containerd, a container may open 1,024
+// files until it raises that limit, and the timeout of a probe kills only its first process. The machine's network is not changed.
 //
 // There are no controllers, so a test decides when each pod starts and ends:
 //
@@ -132,11 +133,11 @@ func (c *Cluster) Pod(name string) *Pod {
 // Start creates a pod of a StatefulSet, such as NAME-0, from its current template. It does not wait for the pod.
 func (c *Cluster) Start(name string) *Pod {
 	c.t.Helper()
-	return c.StartPod(name, c.templateOf(name))
+	return c.StartPod(name, c.TemplateOf(name))
 }
 
-// templateOf returns the template of a pod of a StatefulSet, with what the controller adds for that pod.
-func (c *Cluster) templateOf(name string) corev1.PodTemplateSpec {
+// TemplateOf returns the template of a pod of a StatefulSet, with what the controller adds for that pod.
+func (c *Cluster) TemplateOf(name string) corev1.PodTemplateSpec {
 	c.t.Helper()
 	at := max(0, strings.LastIndex(name, "-"))
 	var set appsv1.StatefulSet
@@ -165,7 +166,7 @@ func (c *Cluster) Rollout(name string) []*Pod {
 		}
 	}
 	for i, pod := range slices.Backward(pods) {
-		if !equality.Semantic.DeepEqual(pod.template, c.templateOf(pod.Name)) {
+		if !equality.Semantic.DeepEqual(pod.template, c.TemplateOf(pod.Name)) {
 			pod.Stop()
 			pods[i] = c.Start(pod.Name)
 		}
@@ -195,8 +196,11 @@ func (c *Cluster) Run(image, script string, args ...string) (string, error) {
 	pod := c.Pod(name)
 	if pod == nil {
 		pod = c.StartPod(name, corev1.PodTemplateSpec{Spec: corev1.PodSpec{
-			SecurityContext: &corev1.PodSecurityContext{RunAsUser: new(int64(1000)), RunAsGroup: new(int64(1000))},
-			Containers:      []corev1.Container{{Name: "client", Image: image, Command: []string{"sleep", "infinity"}, WorkingDir: "/tmp"}},
+			SecurityContext: &corev1.PodSecurityContext{RunAsUser: new(int64(999)), RunAsGroup: new(int64(999))},
+			Containers: []corev1.Container{{
+				Name: "client", Image: image, Command: []string{machine + "sleep", "infinity"}, WorkingDir: "/tmp",
+				Env: []corev1.EnvVar{{Name: "HOME", Value: "/tmp"}},
+			}},
 		}})
 		pod.WaitReady()
 	}

@@ -19,17 +19,15 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-// layerScript prints a tar archive of the folders that it is given, with this machine's shell, tools and their libraries.
+// layerScript prints a tar archive of the folders that it is given, with the tools in the working directory and their libraries.
 // The folders move below /opt/programs, because a pod's volume may hide the path that they have on this machine.
 const layerScript = `set -eu
 mkdir -p etc usr/bin tmp
 ln -s usr/bin bin
 printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:26:26::/tmp:/bin/sh server:x:999:999::/tmp:/bin/sh >etc/passwd
-find programs -type l -exec cp -L -t usr/bin {} +
-libraries=$(ldd usr/bin/* 2>/dev/null | grep -o '[[:space:]]/[^ ]*' | sort -u)
+libraries=$(ldd /bin/sh usr/bin/* 2>/dev/null | grep -o '[[:space:]]/[^ ]*' | sort -u)
 libc=$(dirname $(grep -m 1 /libc.so <<<"$libraries"))
 cp -rL --parents $libraries "$libc"/lib{m.so.6,dl.so.2,pthread.so.0,rt.so.1,resolv.so.2,util.so.1} /usr/lib/locale/C.utf8 .
-[[ $1 != */postgresql-* ]] || localedef -i en_US -f UTF-8 usr/lib/locale/en_US.utf8
 for dir; do mkdir -p ".${dir%/*}" && ln -s "/opt/programs$dir" ".$dir"; done
 chmod -R a+rX . && chmod 1777 tmp
 tar -cP --transform='s|^/|opt/programs/|S' --exclude=include --exclude='*.a' --exclude=doc --exclude=man \
@@ -42,7 +40,7 @@ func PushImage(t testing.TB, registry, name string, aliases ...string) {
 	t.Helper()
 	image := findImage(t, name)
 	dir := t.TempDir()
-	if err := image.writePrograms(dir, "/opt/programs"); err != nil {
+	if err := image.write(dir, "/opt/programs"); err != nil {
 		t.Fatal(err)
 	}
 	files := pack(t, dir, layerScript, image.installed...)
@@ -68,10 +66,10 @@ func PushBarmanPlugin(t testing.TB, registry string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const script = `set -e; cp "$1" manager; shift; mkdir programs; ln -s /usr/bin/{env,sh} programs; ` + layerScript
+	const script = `set -e; cp "$1" manager; shift; mkdir -p usr/bin; cp /usr/bin/{env,sh} usr/bin; ` + layerScript
 	files := pack(t, t.TempDir(), script, proctest.Program(t, "cloudnative-pg/plugin"), barman)
 
-	env := []string{"PATH=/opt/programs" + barman + "/bin:/programs", "AWS_EC2_METADATA_DISABLED=true"}
+	env := []string{"PATH=/opt/programs" + barman + "/bin:/usr/bin", "AWS_EC2_METADATA_DISABLED=true"}
 	for _, name := range []string{"plugin-barman-cloud", "plugin-barman-cloud-sidecar"} {
 		push(t, registry+"/cloudnative-pg/"+name+"-testing:main", files, env, func(c *ocispec.ImageConfig) {
 			c.Entrypoint, c.User = []string{"/manager"}, "26:26"
