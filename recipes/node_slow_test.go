@@ -191,7 +191,8 @@ func TestACopyOfMySQLNeedsNoTimeZonesAndARebuiltPrimaryIsExact(t *testing.T) {
 }
 
 func TestMySQLCopiesADatabaseWithAQuoteInItsName(t *testing.T) {
-	parameters := map[string]any{"backupClaim": "backups", "replicas": 2}
+	// The key is longer than the password that a replica can store.
+	parameters := map[string]any{"backupClaim": "backups", "replicas": 2, "generatedKey": strings.Repeat("k", 40)}
 	db := startBackedUp(t, podtest.New(t), "mysql", "db", map[string]any{"database": `o'shop "1"`}, parameters)
 	if restarts := db.c.Pod(db.Name() + "-1").Restarts(); restarts > 0 {
 		t.Errorf("the replica of a new primary has restarted %d times", restarts)

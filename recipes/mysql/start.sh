@@ -185,6 +185,9 @@ if [[ ! -d $data ]]; then
   mv "$new" "$data"
 fi
 
+# A replica stores at most 32 characters of its password, so the account accepts a longer key with that many too.
+replication_key=${INTERNAL_KEY:0:32}
+
 # Each server applies the users and the database by itself at every start.
 {
   echo "SET NAMES utf8mb4;"
@@ -198,7 +201,9 @@ fi
     administrator root@localhost "$PASSWORD"
     administrator "$(literal "$USERNAME")" "$PASSWORD"
   fi
-  administrator radial_replication "$INTERNAL_KEY"
+  administrator radial_replication "$replication_key"
+  [[ $replication_key == "$INTERNAL_KEY" ]] ||
+    echo "ALTER USER radial_replication IDENTIFIED BY $(literal "$INTERNAL_KEY") /*!80014 RETAIN CURRENT PASSWORD */;"
   prepared "CREATE DATABASE IF NOT EXISTS \`${DATABASE//\`/\`\`}\`"
 } >/tmp/init.sql
 
@@ -207,7 +212,7 @@ fi
   until answers 127.0.0.1; do sleep 1; done
   load_time_zones
   [[ $HOSTNAME == "$NAME-0" ]] || as_internal mysql -h 127.0.0.1 <<SQL
-CHANGE REPLICATION SOURCE TO SOURCE_HOST = '$primary', SOURCE_USER = 'radial_replication', SOURCE_PASSWORD = '$INTERNAL_KEY',
+CHANGE REPLICATION SOURCE TO SOURCE_HOST = '$primary', SOURCE_USER = 'radial_replication', SOURCE_PASSWORD = '$replication_key',
   SOURCE_AUTO_POSITION = 1, SOURCE_SSL = 1, SOURCE_CONNECT_RETRY = 5, SOURCE_RETRY_COUNT = 1000000;
 START REPLICA;
 SQL
