@@ -27,18 +27,18 @@ length_before_zeros() {
     last=$(od -An -v -tx1 -w1 -j $start -N $((end - start)) "$1" | awk '$1 != "00" { last = NR } END { print last + 0 }') || return
     end=$((start + last))
   done
-  echo $end
+  echo "$end"
 }
 
 # cut_zeros removes the zeros that a power cut can leave at the end of the log, and with which the server would not start. Every command
 # ends with a line break, so they are no part of a complete one. Zeros before later commands are other damage, and remain.
 cut_zeros() {
-  local name log length copy
-  for name in $(awk '$6 == "i" { names = $2 " " names } END { print names }' appendonlydir/appendonly.aof.manifest); do
-    log=appendonlydir/$name
+  local logs log length copy
+  logs=$(awk '$6 == "i" { newest_first = "appendonlydir/" $2 " " newest_first } END { print newest_first }' "$manifest")
+  for log in $logs; do
     length=$(length_before_zeros "$log")
     if ((length < $(stat -c %s "$log"))); then
-      copy=$PWD/$name.damaged-$(date -u +%Y-%m-%dT%H-%M-%SZ)
+      copy=$PWD/${log##*/}.damaged-$(date -u +%Y-%m-%dT%H-%M-%SZ)
       if ! { cp "$log" "$copy" && sync "$copy"; }; then
         rm -f "$copy"
         echo "The file $log ends in zeros, and cannot be copied before its repair: grow the volume." | tee /dev/termination-log
@@ -51,7 +51,8 @@ cut_zeros() {
   done
 }
 
-[[ ! -e appendonlydir/appendonly.aof.manifest ]] || cut_zeros
+manifest=appendonlydir/appendonly.aof.manifest
+[[ ! -e $manifest ]] || cut_zeros
 
 if [[ $HOSTNAME != "$NAME-0" ]]; then
   options+=(--replicaof "$primary" 6379)

@@ -8,18 +8,22 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/testenv/podtest"
 )
 
 func renderServer(t *testing.T, dir string, parameters map[string]any) *appsv1.StatefulSet {
 	t.Helper()
-	r := podtest.NewRecipe(t, dir, "Radius.Data/"+product.Named(dir).Types[0], "orders")
+	resourceType := "Radius.Data/" + product.Named(dir).Types[0]
+	r := podtest.NewRecipe(t, dir, resourceType, "orders")
 	r.Deploy(nil, parameters)
 	var set appsv1.StatefulSet
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(r.Objects("StatefulSet")[0], &set); err != nil {
 		t.Fatal(err)
 	}
+	set.Annotations[radapp.AnnotationOwner] = core.GroupID("g").Resource(resourceType, "orders").String()
 	return &set
 }
 

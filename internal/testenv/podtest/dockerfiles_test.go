@@ -16,8 +16,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
-// dockerfiles has a pattern for the Dockerfile of each image, below RADIAL_IMAGE_SOURCES. The last match counts, because the repositories of
-// Redis and Valkey keep only some versions.
+// dockerfiles has a pattern for the Dockerfile of each image, below RADIAL_IMAGE_SOURCES. The last match counts, because
+// Valkey's repository keeps only some versions.
 var dockerfiles = map[string]string{
 	"postgres:17":      "postgres/17/trixie/Dockerfile",
 	"postgres:18":      "postgres/18/trixie/Dockerfile",
