@@ -47,7 +47,7 @@ const (
 	ParameterServiceName = "serviceName"
 )
 
-// SettingsVariable repeats [ParameterSettings] in the first container of the server, as words of the form NAME=VALUE.
+// SettingsVariable repeats [ParameterSettings] in the container of the server, as words of the form NAME=VALUE.
 const SettingsVariable = "ROLLOUT_SETTINGS"
 
 // IsServerName reports whether a StatefulSet is named as the server of a product, which may be "".

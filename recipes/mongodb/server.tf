@@ -418,7 +418,10 @@ data "kubernetes_resources" "earlier_server" {
     postcondition {
       condition = (
         try(local.images.alpine_problem, "") == "" || !can(regex(":([^:/]*-)?alpine", var.image)) ||
-        can(regex(":([^:/]*-)?alpine", self.objects[0].spec.template.spec.containers[0].image))
+        can(regex(":([^:/]*-)?alpine", try(
+          [for c in self.objects[0].spec.template.spec.containers : c.image if c.name == local.server.product][0],
+          self.objects[0].spec.template.spec.containers[0].image,
+        )))
       )
       error_message = try(local.images.alpine_problem, "")
     }
@@ -426,8 +429,14 @@ data "kubernetes_resources" "earlier_server" {
 }
 
 locals {
-  earlier   = try(data.kubernetes_resources.earlier_server.objects[0], null)
-  container = try(local.earlier.spec.template.spec.containers[0], null)
+  earlier = try(data.kubernetes_resources.earlier_server.objects[0], null)
+
+  # The server is the container with the product's name, or else the first, so a sidecar may have any position.
+  container = try(
+    [for c in local.earlier.spec.template.spec.containers : c if c.name == local.server.product][0],
+    local.earlier.spec.template.spec.containers[0],
+    null,
+  )
 
   # The first settings restart a server anyway, so they replace scripts that would not read them.
   keeps = local.container != null && !var.updateScripts && (local.setting_words == "" || can(local.earlier_env.SETTINGS))
@@ -477,13 +486,24 @@ locals {
   setting_rules   = try(local.server.setting_rules, {})
   byte_unit       = try(local.server.byte_unit, "") # It follows a number of bytes, if the server has another default unit.
 
-  size_units = { "" = local.byte_unit == "" ? 1 : 0, k = 1024, m = 1048576, g = 1073741824 }
+  # A number is null if its text cannot be read. If the server has another default unit than bytes, only 0 is clear without a unit.
+  size_units = { "" = local.byte_unit == "" ? 1 : null, k = 1024, m = 1048576, g = 1073741824 }
   setting_numbers = {
-    for name, text in local.wanted_settings : name => try(
-      local.setting_rules[name].kind == "count" ? tonumber(regex("^\\d+$", text)) :
+    for name, text in local.wanted_settings : name => text == "0" ? 0 : try(
+      local.setting_rules[name].kind == "count" ? tonumber(regex("^-?\\d+$", text)) :
       regex("^(\\d+)(?:[kmg][bi]?)?$", text)[0] * local.size_units[regex("^\\d+(.?)", text)[0]] / local.size_units.m,
-      0
+      null
     )
+  }
+
+  # A value is the text that the server gets, which is empty if the rule does not allow it. A choice has the rule's spelling.
+  setting_values = {
+    for name, rule in local.setting_rules : name => try(
+      [for choice in rule.of : choice if lower(choice) == local.wanted_settings[name]][0],
+      local.setting_numbers[name] < rule.min || local.setting_numbers[name] > rule.max ? "" :
+      rule.kind == "count" ? tostring(local.setting_numbers[name]) : "${local.setting_numbers[name] * local.size_units.m}${local.byte_unit}",
+      ""
+    ) if can(local.wanted_settings[name])
   }
 
   setting_problems = concat(
@@ -492,22 +512,16 @@ locals {
       if !can(local.setting_rules[name])
     ],
     [
-      for name, rule in local.setting_rules : "The setting ${name} must be one of ${join(", ", rule.of)}."
-      if try(!contains(rule.of, local.wanted_settings[name]), false)
-    ],
-    [
-      for name, rule in local.setting_rules : format(
+      for name, rule in local.setting_rules : try("The setting ${name} must be one of ${join(", ", rule.of)}.", format(
         "The setting %s must be a whole ${rule.kind == "count" ? "number from %d to %d" : "size from %dMB to %dMB"}.",
         name, rule.min, rule.max,
-      )
-      if try(local.setting_numbers[name] < rule.min || local.setting_numbers[name] > rule.max, false)
+      ))
+      if try(local.setting_values[name] == "", false)
+    ],
+    [
+      for name, value in local.setting_values : "The setting ${name} cannot have a space, at which the start script would cut it."
+      if length(split(" ", value)) > 1
     ],
   )
-  setting_words = join(" ", [
-    for name, text in local.wanted_settings : try({
-      choice = "${name}=${text}"
-      count  = "${name}=${local.setting_numbers[name]}"
-      size   = "${name}=${local.setting_numbers[name] * local.size_units.m}${local.byte_unit}"
-    }[local.setting_rules[name].kind], "")
-  ])
+  setting_words = join(" ", [for name, value in local.setting_values : "${name}=${value}"])
 }

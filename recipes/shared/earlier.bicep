@@ -6,9 +6,14 @@
 import { Probe, Variable } from 'kubernetes.bicep'
 import { problemIf } from 'text.bicep'
 
-func containerOf(set object?) object => set.?spec.template.spec.containers[0] ?? {}
-
 func named(entries array?, name string) array => filter(entries ?? [], entry => entry.name == name)
+
+func productOf(labels object?) string => labels[?'radapp.io/product'] ?? labels[?'app.kubernetes.io/name'] ?? ''
+
+func serverAmong(containers array?, product string) object => named(containers, product)[?0] ?? containers[?0] ?? {}
+
+// The server is the container with the product's name, or else the first, so a sidecar may have any position.
+func containerOf(set object?) object => serverAmong(set.?spec.template.spec.containers, productOf(set.?metadata.?labels))
 
 func variableOf(set object?, name string) array => named(containerOf(set).?env, name)
 

@@ -28,6 +28,7 @@ type Pod = {
   imagePullSecrets: PullSecret[]?
 }
 
+@export()
 func withoutEmpty(fields object) object => toObject(filter(items(fields), f => !empty(f.value)), f => f.key, f => f.value)
 
 @export()

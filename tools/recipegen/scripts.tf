@@ -18,7 +18,10 @@ data "kubernetes_resources" "earlier_server" {
     postcondition {
       condition = (
         try(local.images.alpine_problem, "") == "" || !can(regex(":([^:/]*-)?alpine", var.image)) ||
-        can(regex(":([^:/]*-)?alpine", self.objects[0].spec.template.spec.containers[0].image))
+        can(regex(":([^:/]*-)?alpine", try(
+          [for c in self.objects[0].spec.template.spec.containers : c.image if c.name == local.server.product][0],
+          self.objects[0].spec.template.spec.containers[0].image,
+        )))
       )
       error_message = try(local.images.alpine_problem, "")
     }
@@ -26,8 +29,14 @@ data "kubernetes_resources" "earlier_server" {
 }
 
 locals {
-  earlier   = try(data.kubernetes_resources.earlier_server.objects[0], null)
-  container = try(local.earlier.spec.template.spec.containers[0], null)
+  earlier = try(data.kubernetes_resources.earlier_server.objects[0], null)
+
+  # The server is the container with the product's name, or else the first, so a sidecar may have any position.
+  container = try(
+    [for c in local.earlier.spec.template.spec.containers : c if c.name == local.server.product][0],
+    local.earlier.spec.template.spec.containers[0],
+    null,
+  )
 
   # The first settings restart a server anyway, so they replace scripts that would not read them.
   keeps = local.container != null && !var.updateScripts && (local.setting_words == "" || can(local.earlier_env.SETTINGS))

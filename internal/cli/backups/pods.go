@@ -87,7 +87,8 @@ func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) 
 	s.restores.begun = settings.Annotations[radapp.AnnotationRestoreBegun]
 	s.restores.finished, s.restores.into, _ = strings.Cut(settings.Annotations[radapp.AnnotationRestoreFinished], " ")
 	if len(pod.Containers) > 0 {
-		s.container = pod.Containers[0]
+		named := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == s.product })
+		s.container = pod.Containers[max(0, named)]
 	}
 	return s
 }

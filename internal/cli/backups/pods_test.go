@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/product"
 )
 
 func TestRestoreTakesNoSecretImageOrHostFromAnotherNamespace(t *testing.T) {
@@ -86,6 +87,19 @@ func TestJobsRequestTheDiskThatTheyUse(t *testing.T) {
 			if request.String() != c.want || !limit.IsZero() && limit.Cmp(*request) < 0 {
 				t.Errorf("%s: %s requests %s with the limit %s, want %s within the limit", name, container.Name, request, limit, c.want)
 			}
+		}
+	}
+}
+
+func TestTheServerIsTheContainerWithTheProductsNameOrElseTheFirst(t *testing.T) {
+	for want, names := range map[string][]string{"redis": {"exporter", "redis"}, "server": {"server", "exporter"}} {
+		set := &appsv1.StatefulSet{}
+		set.Labels = map[string]string{product.Label: "redis"}
+		for _, name := range names {
+			set.Spec.Template.Spec.Containers = append(set.Spec.Template.Spec.Containers, corev1.Container{Name: name})
+		}
+		if got := NewServer(core.ID{}, &corev1.ConfigMap{}, set).container.Name; got != want {
+			t.Errorf("of %v, the server is %s, want %s", names, got, want)
 		}
 	}
 }

@@ -48,15 +48,18 @@ func EvictionOf(set map[string]any) (e Eviction) {
 	return e
 }
 
+// settingsOf reads every container, so that neither a sidecar nor a label can hide the settings.
 func settingsOf(set map[string]any) map[string]string {
 	values := map[string]string{}
-	for _, variable := range objectsAt(set, "/spec/template/spec/containers/0/env") {
-		if variable["name"] != product.SettingsVariable {
-			continue
-		}
-		for word := range strings.FieldsSeq(text(variable, "/value")) {
-			name, value, _ := strings.Cut(word, "=")
-			values[name] = value
+	for _, container := range objectsAt(set, "/spec/template/spec/containers") {
+		for _, variable := range objectsAt(container, "/env") {
+			if variable["name"] != product.SettingsVariable {
+				continue
+			}
+			for word := range strings.FieldsSeq(text(variable, "/value")) {
+				name, value, _ := strings.Cut(word, "=")
+				values[name] = value
+			}
 		}
 	}
 	return values

@@ -6,7 +6,7 @@ func TestOnlyEnablingOrTighteningIsANewEviction(t *testing.T) {
 	type object = map[string]any
 	set := func(words string) object {
 		container := object{"env": []any{object{"name": "ROLLOUT_SETTINGS", "value": words}}}
-		return object{"spec": object{"template": object{"spec": object{"containers": []any{container}}}}}
+		return object{"spec": object{"template": object{"spec": object{"containers": []any{object{"name": "sidecar"}, container}}}}}
 	}
 
 	const all, expiring = " maxmemory-policy=allkeys-lru", " maxmemory-policy=volatile-ttl"

@@ -222,7 +222,7 @@ func firstPodOf(live *unstructured.Unstructured) *corev1.Pod {
 	}
 
 	pod := &corev1.Pod{Spec: w.Template().Spec}
-	pod.Namespace = live.GetNamespace()
+	pod.Namespace, pod.Labels = live.GetNamespace(), w.Template().Labels
 	if w.Kind == workload.StatefulSet {
 		for _, claim := range decode[appsv1.StatefulSet](live).Spec.VolumeClaimTemplates {
 			source := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name + "-" + live.GetName() + "-0"}
@@ -233,9 +233,12 @@ func firstPodOf(live *unstructured.Unstructured) *corev1.Pod {
 	return pod
 }
 
-// serverOf returns the image and the disks of the first container that mounts a claim, or else the image of the first container.
+// serverOf returns the image and the disks of the first container that mounts a claim, or else the image of the first container. The
+// one with the product's name counts as the first.
 func serverOf(pod *corev1.Pod) (image string, disks []arm.Disk) {
-	for _, c := range pod.Spec.Containers {
+	isSidecar := func(c corev1.Container) bool { return c.Name != product.OfLabels(pod.Labels) }
+	named := slices.DeleteFunc(slices.Clone(pod.Spec.Containers), isSidecar)
+	for _, c := range slices.Concat(named, pod.Spec.Containers) {
 		for _, v := range pod.Spec.Volumes {
 			i := slices.IndexFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == v.Name })
 			if i >= 0 && v.PersistentVolumeClaim != nil {

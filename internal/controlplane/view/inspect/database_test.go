@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/radial-project/radial/internal/product"
 )
 
@@ -34,5 +36,13 @@ func TestDeclaredProductPrecedesThatOfTheType(t *testing.T) {
 		if title, version := identify("Radius.Data/redisCaches", "acme", image); title+" "+version != want {
 			t.Errorf("%s: got %q and %q, want %q", image, title, version, want)
 		}
+	}
+}
+
+func TestASidecarIsNotTakenForTheServer(t *testing.T) {
+	pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Image: "exporter:1"}, {Name: "redis", Image: "redis:7.4"}}}}
+	pod.Labels = map[string]string{"app.kubernetes.io/name": "redis"}
+	if image, _ := serverOf(pod); image != "redis:7.4" {
+		t.Errorf("got the image %s, want that of the container redis", image)
 	}
 }
