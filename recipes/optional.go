@@ -55,9 +55,14 @@ func IsModule(path string) bool {
 }
 
 // FindOptional returns the optional recipe that a template path names, with or without a digest.
-func FindOptional(path string) (Recipe, bool) {
+func FindOptional(path string) (Recipe, bool) { return find(Optional(), path) }
+
+// Find is like [FindOptional], but also finds the recipes of [Local].
+func Find(path string) (Recipe, bool) { return find(slices.Concat(Local(), Optional()), path) }
+
+func find(all []Recipe, path string) (Recipe, bool) {
 	source, _, _ := strings.Cut(path, "@")
-	for _, r := range Optional() {
+	for _, r := range all {
 		if source == BuiltinPrefix+r.Dir {
 			return r, true
 		}

@@ -244,8 +244,14 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	ofType := Object(all, KeyOf(all, r.ResourceType))
 	have, exists := ofType[r.Name].(map[string]any)
 	current := TemplateOf(have)
+	var others []Template
+	for _, entry := range ofType {
+		fields, _ := entry.(map[string]any)
+		others = append(others, TemplateOf(fields))
+	}
+
 	r.DeletionPolicy = cmp.Or(r.DeletionPolicy, current.DeletionPolicy)
-	r.LockedParameters = slices.Concat(r.LockedParameters, firstLocks(current.Path, r.Path))
+	r.LockedParameters = slices.Concat(r.LockedParameters, BundledLocks(r.Path, current, others...))
 	r.LockedParameters = rule.NamesAfter(current.LockedParameters, r.LockedParameters, r.Unlock)
 	r.UnlockedParameters = slices.Concat(r.UnlockedParameters, recipe.TemplateLocks(r.Unlock))
 	r.UnlockedParameters = rule.NamesAfter(current.UnlockedParameters, r.UnlockedParameters, nil)

@@ -80,3 +80,37 @@ func TestRegisteringRecordsOnlyTheUnlockingOfWhatATemplateCanLock(t *testing.T) 
 		}
 	}
 }
+
+func TestOnlyANewRegistrationOfABundledRecipeGetsItsLocks(t *testing.T) {
+	const both, file = "image backupImage", "file:///recipes/redis/template.json"
+	locked := Template{Path: file, LockedParameters: []string{"image", "replicas"}}
+	for name, c := range map[string]struct {
+		path           string
+		current, other Template
+		want           string
+	}{
+		"a second name":                 {path: "builtin:postgresql@sha256:2", want: both},
+		"an optional product":           {path: "builtin:valkey", want: both},
+		"an optional recipe":            {path: "builtin:cloudnativepg", current: Template{Path: "builtin:postgresql"}, want: "image"},
+		"in place of another product":   {path: "builtin:redis", current: Template{Path: "builtin:valkey"}, want: both},
+		"a recipe without images":       {path: "builtin:routes"},
+		"a later version":               {path: "builtin:redis@sha256:2", current: Template{Path: "builtin:redis@sha256:1"}},
+		"a later optional version":      {path: "builtin:valkey@sha256:2", current: Template{Path: "builtin:valkey@sha256:1"}},
+		"in place of its file":          {path: "builtin:redis", current: Template{Path: file}},
+		"in place of its locked file":   {path: "builtin:redis", current: locked, want: "image replicas"},
+		"in place of its artifact":      {path: "builtin:redis", current: Template{Path: "example.test/recipes/redis:0.4.0@sha256:1"}},
+		"a second name for its file":    {path: file, other: locked, want: "image"},
+		"a team's template of the name": {path: "example.test/acme/redis:1", other: locked},
+	} {
+		registered := map[string]any{"default": c.other.entry()}
+		if c.current.Path != "" {
+			registered["large"] = c.current.entry()
+		}
+		env := &arm.Resource{Properties: map[string]any{"recipes": map[string]any{"A.B/c": registered}}}
+
+		Register(env, Registration{ResourceType: "A.B/c", Name: "large", Template: Template{Path: c.path}}, true)
+		if got := TemplateOf(Object(registered, "large")).LockedParameters; strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got the locks %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -15,8 +15,11 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/storageclass"
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 	"github.com/radial-project/radial/recipes"
 )
@@ -79,14 +82,36 @@ func registration(r recipes.Recipe, t Template) Registration {
 	return Registration{ResourceType: r.Type, Name: r.Name, Template: t, storage: r.Storage}
 }
 
-// firstLocks returns the locks of an optional recipe that takes the place of another template. A new version adds none, since the
-// Owner may have removed some.
-func firstLocks(currentPath, path string) []string {
-	r, optional := recipes.FindOptional(path)
-	if current, _ := recipes.FindOptional(currentPath); !optional || current == r {
-		return nil
+// BundledLocks returns the locks with which the bundled recipe at a path takes the place of the current template, which may be zero.
+// Another version of the same recipe gains none, since the Owner may have removed some.
+//
+// A file or a registry may hold any template under the name of a bundled one. Such a path therefore gets only those of the locks that
+// the same template has among the other registrations.
+func BundledLocks(path string, current Template, others ...Template) []string {
+	r, isBuiltin := bundledAt(path)
+	if earlier, _ := bundledAt(current.Path); earlier.Dir == r.Dir {
+		return locksHeldBy(r, current)
 	}
-	return r.LockedParameters()
+	if isBuiltin {
+		return r.LockedParameters()
+	}
+	return locksHeldBy(r, slices.DeleteFunc(slices.Clone(others), func(t Template) bool { return !recipe.SameSource(path, t.Path) })...)
+}
+
+// bundledAt returns the bundled recipe that a path names or ends in, or the zero value.
+func bundledAt(path string) (r recipes.Recipe, isBuiltin bool) {
+	if r, isBuiltin = recipes.Find(path); !isBuiltin {
+		r, _ = recipes.Find(recipes.BuiltinPrefix + product.GuessFromPath(path))
+	}
+	return r, isBuiltin
+}
+
+// locksHeldBy returns those locks of a bundled recipe that one of the templates has.
+func locksHeldBy(r recipes.Recipe, templates ...Template) []string {
+	return slices.DeleteFunc(r.LockedParameters(), func(lock string) bool {
+		isLock := func(name string) bool { return rule.SameName(name, lock) }
+		return !slices.ContainsFunc(templates, func(t Template) bool { return slices.ContainsFunc(t.LockedParameters, isLock) })
+	})
 }
 
 // FitStorage turns off the persistent volumes of local recipes if the cluster has no default StorageClass, because

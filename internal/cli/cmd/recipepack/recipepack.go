@@ -114,7 +114,7 @@ in the environment replaces that of the pack.`,
 			}
 			all := setup.Object(body.Properties, "recipes")
 			id := resolve.GroupOrDefault(*group).Resource(resolve.PackType, args[0])
-			replaced, err := replacedCharts(ctx, cp, id, t.Version(), common.Kind)
+			replaced, err := replacedTemplates(ctx, cp, id, t.Version())
 			if err == nil {
 				err = addPackRecipes(ctx, f, cp.Names, all, recipes, common, replaced)
 			}
@@ -155,12 +155,8 @@ func savePack(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, version
 		id.Name(), ui.Pluralize(len(all), "recipe"), id.Name(), affected)
 }
 
-// replacedCharts returns the current templates of a pack by their lower-case types, if kind is that of charts.
-func replacedCharts(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, version, kind string) (map[string]setup.Template, error) {
-	if !strings.EqualFold(kind, "helm") {
-		return nil, nil
-	}
-
+// replacedTemplates returns the current templates of a pack by their lower-case types.
+func replacedTemplates(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, version string) (map[string]setup.Template, error) {
 	pack, _, err := cp.API.Get(ctx, id, version)
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil, nil
@@ -175,8 +171,8 @@ func replacedCharts(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, v
 	return templates, nil
 }
 
-// addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack. The flag cannot state results, so a chart keeps
-// those of the chart that it replaces.
+// addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack. The flag cannot state results or locks, so a chart
+// keeps the results of the chart that it replaces, and a bundled recipe has the locks that it would have in an environment.
 func addPackRecipes(
 	ctx context.Context, f *cmdutil.Factory, res *resolve.Resolver, all map[string]any, recipes []string, common setup.Template,
 	replaced map[string]setup.Template,
@@ -207,8 +203,13 @@ func addPackRecipes(
 		if common.ConnectionSecrets != nil {
 			entry["connectionSecrets"] = *common.ConnectionSecrets
 		}
-		if outputs, _ := setup.ResultsAfter(replaced[strings.ToLower(known.Name)], setup.Registration{Template: t}); outputs != nil {
+
+		current := replaced[strings.ToLower(known.Name)]
+		if outputs, _ := setup.ResultsAfter(current, setup.Registration{Template: t}); outputs != nil {
 			entry["outputs"] = outputs
+		}
+		if locks := setup.BundledLocks(template, current); len(locks) > 0 {
+			entry["lockedParameters"] = locks
 		}
 		all[known.Name] = entry
 	}
