@@ -3,6 +3,7 @@
 package recipes
 
 import (
+	"crypto/sha256"
 	"embed"
 	"fmt"
 	"io/fs"
@@ -15,7 +16,7 @@ import (
 const (
 	// TemplateFile is the name of the ARM template in a recipe's folder.
 	TemplateFile = "template.json"
-	// SourceFile is the name of the Bicep file from which the template of a server is compiled.
+	// SourceFile is the name of the Bicep file from which the template of a folder is compiled.
 	SourceFile = "main.bicep"
 	// SharedDir holds the files that each [SourceFile] imports.
 	SharedDir = "shared"
@@ -83,6 +84,11 @@ func (r Recipe) Template() []byte {
 		panic(fmt.Sprintf("recipes: %v", err)) // The files are embedded, so this is a programming error.
 	}
 	return content
+}
+
+// Path returns the template path of this release's version of the recipe, which is builtin:DIR@DIGEST.
+func (r Recipe) Path() string {
+	return fmt.Sprintf("%s%s@sha256:%x", BuiltinPrefix, r.Dir, sha256.Sum256(r.Template()))
 }
 
 // LockedParameters returns the parameters that choose the code which runs, and which a new registration therefore locks. Only the

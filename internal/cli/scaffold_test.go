@@ -70,6 +70,7 @@ func TestInitCopiesABundledRecipeThatPassesItsTests(t *testing.T) {
 
 	for want, args := range map[string][]string{
 		"use one of mongodb, mysql": {"--from", "containers"},
+		"no bundled recipe":         {"--from", "cloudnativepg"},
 		"omit the type":             {"--from", "builtin:redis", "Acme.Data/caches"},
 		"omit --template-kind":      {"--from", "redis", "--template-kind", "terraform"},
 	} {

@@ -81,7 +81,8 @@ func (s *scaffoldFlags) copyBundled(f *cmdutil.Factory, name, resourceType strin
 
 	dir := cmp.Or(s.folder, name)
 	current := types[max(0, slices.IndexFunc(types, func(t string) bool { return strings.HasPrefix(t, "Radius.") }))]
-	return writeFiles(f, dir, files, fmt.Sprintf("Edit %[2]s, and then put it in the place of the registered recipe:\n"+
+	return writeFiles(f, dir, files, fmt.Sprintf("Commit the copy before you change it, so that you can merge later versions into it.\n"+
+		"Edit %[2]s, and then put it in the place of the registered recipe:\n"+
 		"  radial recipe test %[1]s\n  radial recipe publish --file %[2]s --target HOST/REPOSITORY:TAG\n"+
 		"  radial recipe rollout default --resource-type %[3]s --template-path HOST/REPOSITORY:TAG\n"+
 		"In developer mode, you can roll out the file itself. See docs/guides/adapt-a-recipe.md.\n",

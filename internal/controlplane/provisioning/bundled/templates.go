@@ -33,7 +33,7 @@ const RecordType = "System.Resources/recipeTemplates"
 var Paths = sync.OnceValue(func() map[string]string {
 	paths := map[string]string{}
 	for _, r := range slices.Concat(recipes.Local(), recipes.Optional()) {
-		paths[r.Dir] = recipes.BuiltinPrefix + r.Dir + "@" + digest.FromBytes(r.Template()).String()
+		paths[r.Dir] = r.Path()
 	}
 	return paths
 })
