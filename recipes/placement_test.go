@@ -110,6 +110,10 @@ func TestAPlacementWithAReservedOrUnknownFieldIsRefused(t *testing.T) {
 	}
 }
 
+func TestCloudNativePGAlsoReservesTheLabelOfItsPrimary(t *testing.T) {
+	checkVerdict(t, "the label role", newOperatorRecipe(t).try("pod: {labels: {role: x}}"), true, "role is reserved")
+}
+
 func TestAServerWithoutAVolumeKeepsItsPlacementOnceItMayHaveData(t *testing.T) {
 	const noVolume, empty = "storage: '', ", "pod: {labels: {}, tolerations: [], priorityClassName: '', affinity: {nodeAffinity: {}}}"
 	for _, dir := range []string{"redis", "objectstorage"} {

@@ -35,7 +35,7 @@ func TestEveryBicepFileCompilesByItselfWithTheTypesOfKubernetes(t *testing.T) {
 		}
 
 		dir := path.Dir(file)
-		if dir != recipes.SharedDir && string(result.Template)+"\n" != string(recipes.Recipe{Dir: dir}.Template()) {
+		if path.Base(file) == recipes.SourceFile && string(result.Template)+"\n" != string(recipes.Recipe{Dir: dir}.Template()) {
 			t.Errorf("the template of %s is not compiled from its source: run go generate ./recipes", dir)
 		}
 	}
@@ -74,14 +74,14 @@ var (
 )
 
 func entryFiles(t *testing.T) (all []entryFile) {
-	scripts, _ := fs.Glob(recipes.Files(), "*/*.sh")                // The pattern is valid.
-	sources, _ := fs.Glob(recipes.Files(), "*/"+recipes.SourceFile) // The pattern is valid.
-	for _, source := range sources {
-		text, err := fs.ReadFile(recipes.Files(), source)
+	scripts, _ := fs.Glob(recipes.Files(), "*/*.sh")    // The pattern is valid.
+	starts, _ := fs.Glob(recipes.Files(), "*/start.sh") // The pattern is valid.
+	for _, start := range starts {
+		dir := path.Dir(start)
+		text, err := fs.ReadFile(recipes.Files(), dir+"/"+recipes.SourceFile)
 		if err != nil {
 			t.Fatal(err)
 		}
-		dir := path.Dir(source)
 		all = append(all, entryFile{
 			dir: dir, repeated: ownPart.ReplaceAllString(string(text), ""),
 			hasPeers: slices.Contains(scripts, dir+"/ready.sh"), verifies: slices.Contains(scripts, dir+"/verify.sh"),

@@ -115,7 +115,65 @@ var (
 		})
 )
 
+// archive returns the parameters of CloudNativePG for an archive, followed by others.
+func archive(pairs ...any) input {
+	return parameters(append([]any{"backupBucket", "https://s3.example.test/b/p/", "backupSecret", "keys"}, pairs...)...)
+}
+
+const folder = "g.old.postgres_db.app.17-trixie.x"
+
+var (
+	wholePod = values{
+		"labels": values{"team": "shop"}, "annotations": values{"a": "b"}, "nodeSelector": values{"pool": "data"}, "priorityClassName": "high",
+		"tolerations": []any{values{"key": "data", "operator": "Exists"}}, "imagePullSecrets": []any{values{"name": "mirror"}},
+		"affinity": values{"nodeAffinity": values{"a": 1}, "podAffinity": values{"b": 2}, "podAntiAffinity": values{"c": 3}},
+	}
+	teamAffinity = values{"topologyKey": "zone", "nodeSelector": values{"pool": "web"}}
+)
+
+func memoryRequests(all ...any) (inputs []input) {
+	for _, memory := range all {
+		inputs = append(inputs, parameters("resources", values{"requests": values{"memory": memory}}))
+	}
+	return inputs
+}
+
+func archives(name string, all ...any) (inputs []input) {
+	for _, value := range all {
+		inputs = append(inputs, archive(name, value))
+	}
+	return inputs
+}
+
 var servers = map[string]server{
+	"cloudnativepg": {
+		types:  []string{"Radius.Data/postgreSqlDatabases"},
+		images: "pg:17-standard-trixie pg:17.4-forky pg:18-trixie pg:17-minimal-trixie mirror.test:5000/pg:17@sha256:8",
+		inputs: slices.Concat(sqlInputs, memoryRequests("1.5Gi", "2G", 1073741824, "1288490188800m", "1e9", "1Mi"),
+			each(properties, "username", "postgres", "cnpg_a", `a"b$`, strings.Repeat("a", 63), strings.Repeat("a", 64)),
+			each(parameters, "pod", values{"labels": values{"role": "a"}}, values{"annotations": values{"cnpg.io/a": "b"}},
+				values{"labels": values{}, "affinity": values{"nodeAffinity": values{}}}, values{"hostNetwork": true}),
+			archives("backupSchedule", "@hourly", "@weekly", " @monthly", "@yearly", "5  3 * * ?", "0 0 3 * * *", "nightly"),
+			archives("restoreFrom", "a", "g.old.shop.app.17.x", "g.old.postgres_db.app.17.x", "g.old.postgres_db.app.16.x", "g/"+folder),
+			archives("backupBucket", "http://h/b#c", "https://h", "https://s3-1.elb.amazonaws.com/b", "https://S3.cn-north-1.amazonaws.com.cn/b"),
+			[]input{
+				archive("backupSecret", "typo"), archive("backupDays", 3), archive().withSecret("backupBucket"), parameters("returnCa", true),
+				archive("resources", values{"limits": values{"memory": "2Gi"}}), parameters("restoreTime", "yesterday"),
+				parameters("restoreFrom", folder), parameters("restoreFrom", folder, "restoreBucket", bucket, "restoreSecret", "keys"),
+				parameters("serviceName", "db", "requireTls", true, "storageClass", "fast", "walStorage", "1Gi"),
+				parameters("image", "mirror.test/private-image:17").withSecret("image"), properties("initSql", "private").withSecret("initSql"),
+				{properties: values{"database": "a.b", "username": strings.Repeat("a", 42)}, parameters: archive().parameters},
+			}),
+		changes: []input{
+			properties("initSql", "SELECT '{0}'"), properties("password", "another password"), properties("database", "shop", "username", "me"),
+			parameters("locale", "C"), parameters("locale", "de_DE.utf8"), parameters("storageClass", "fast", "replicas", 1),
+			parameters("settings", values{"work_mem": "8MB", "shared_buffers": "1GB", "Password_Encryption": "md5", "max_connections": 50}),
+			parameters("affinity", teamAffinity), parameters("affinity", teamAffinity, "pod", wholePod),
+			archive("backupSchedule", "@daily"), archive("backupChecksums", true), archive("backupBucket", "https://s3.amazonaws.com/b"),
+			archive("restoreFrom", folder), archive("restoreFrom", folder, "restoreBackup", "b"),
+			archive("restoreFrom", folder, "restoreBackup", "b", "restoreTime", "2026-05-04T09:30:00Z"),
+		},
+	},
 	"redis": {
 		types:  []string{"Radius.Data/redisCaches", "Applications.Datastores/redisCaches"},
 		images: "docker.io/library/redis:7.4 redis:7.2.11 redis:7 redis:8.2-alpine redis mirror.test:5000/redis:6@sha256:8",
@@ -207,6 +265,9 @@ func (s server) cases() (all []testCase) {
 		}
 		add(complete(earlier), "without a record", changes[len(changes)-1])
 		add(complete(earlier), "without a record", parameters("storage", ""))
+		for _, edit := range []string{"without a record", "without a server", "without the keys", "of 0.5.0"} {
+			add(complete(earlier), edit, earlier)
+		}
 	}
 	return all
 }
@@ -224,7 +285,8 @@ func of(kind string, change func(object values)) edit {
 }
 
 func isRecord(object values) bool {
-	return strings.HasSuffix(core.StringAt(object, "metadata", "name"), "-version")
+	name := core.StringAt(object, "metadata", "name")
+	return strings.HasSuffix(name, "-version") || strings.HasSuffix(name, "-fixed")
 }
 
 func at(object values, path ...string) values {
@@ -250,8 +312,10 @@ var edits = map[string]edit{
 		container["readinessProbe"] = values{"tcpSocket": values{"port": 1}}
 		container["volumeMounts"] = []any{values{"name": "data"}}
 	}),
-	"without a record":      func(o values) bool { return !isRecord(o) },
-	"without a StatefulSet": func(o values) bool { return o["kind"] != "StatefulSet" },
+	"of 0.5.0":         of("Cluster", func(o values) { at(o, "spec")["env"] = at(o, "spec")["env"].([]any)[:1] }),
+	"without a record": func(o values) bool { return !isRecord(o) },
+	"without a server": func(o values) bool { return o["kind"] != "StatefulSet" && o["kind"] != "Cluster" },
+	"without the keys": func(o values) bool { return core.StringAt(o, "metadata", "name") != "keys" },
 	"undeleted": func(o values) bool {
 		if isRecord(o) {
 			at(o, "metadata", "annotations")["radapp.io/recovered"] = "true"

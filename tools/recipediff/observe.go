@@ -104,6 +104,11 @@ type editedTarget struct {
 
 func (t editedTarget) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
 	state, err := t.Target.Get(ctx, ref)
+	if name := ref.ID.Name(); name == "keys" || strings.HasSuffix(name, "-ca") { // A user or an operator writes these Secrets.
+		data := values{"accountKey": base64.StdEncoding.EncodeToString([]byte("\ufeffa key\r\n")), "ca.crt": "Y2E="}
+		state = extension.State{Ref: ref, Properties: values{"kind": "Secret", "metadata": values{"name": name}, "data": data}}
+		err = nil
+	}
 	if t.edit != nil && state.Properties != nil && !t.edit(state.Properties) {
 		return extension.State{}, core.Errorf(core.CodeNotFound, "%s does not exist", ref.ID.Name())
 	}
