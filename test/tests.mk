@@ -236,6 +236,13 @@ test-realnode: real-node-programs testrun ## Test real pods on this machine (nee
 	cd devcluster && RADIAL_REAL_NODE=1 $(TESTRUN) -tags=$(SLOW_TAGS) ./e2e -- $(REAL_NODE_FLAGS)
 	RADIAL_REAL_NODE=1 $(TESTRUN) $(REAL_NODE_TESTS)
 
+# The shell reads the variables, because the name of a context may have any character.
+.PHONY: test-recipes
+test-recipes: ## Run the bundled databases in the cluster CONTEXT, with the images that it pulls; also PRODUCTS, SETTINGS and NAMESPACE
+	$(if $(CONTEXT),,$(error name the cluster, as in make test-recipes CONTEXT=staging (see kubectl config get-contexts)))
+	@$(BUILD) -ldflags "$(STAMP)" -o $(BIN)/ ./cmd/radial ./tools/recipecheck
+	@$(BIN)/recipecheck -radial=$(BIN)/radial -context="$$CONTEXT" -namespace="$$NAMESPACE" -products="$$PRODUCTS" -settings="$$SETTINGS"
+
 .PHONY: test-flux
 test-flux: core-programs $(BIN)/helm postgresql
 test-flux: $(BIN)/devcluster $(BIN)/registry $(BIN)/versitygw flux testrun ## Test with the real controllers of Flux (needs root for a network namespace)
