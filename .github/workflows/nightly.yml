@@ -6,6 +6,8 @@ on:
 permissions:
   contents: read
 jobs:
+  recipes:
+    uses: ./.github/workflows/recipes.yml
   make:
     strategy:
       fail-fast: false

@@ -7,6 +7,8 @@ permissions:
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
+  recipes:
+    uses: ./.github/workflows/recipes.yml
   long:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
@@ -22,7 +24,7 @@ jobs:
       # BuildKit and the real node would be containers within a container.
       - run: make test-long test-flux CONTAINERS=0
   release:
-    needs: [ci, long]
+    needs: [ci, long, recipes]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     permissions:
