@@ -53,6 +53,11 @@
       text: >-
         While Recipes use a type, [a new API version](guides/offer-a-type.md#change-a-type) becomes its default only through `defaultApiVersion`,
         and with `--force` if their resources would fail or change. Without a type, the table of `radial resource list` omits deployments.
+    - topic: data
+      text: >-
+        A new registration of a bundled database now locks `image` and `backupImage` under any name, and in `recipe-pack create --recipe`.
+        Existing ones gain no lock, so check them with `radial recipe show`. [Merge this version](guides/adapt-a-recipe.md#merge-a-later-version)
+        into your copies of bundled recipes, in which a setting such as `30s` may have become 0.
 
 - commit: "2bba977b"
   name: "0.6.0"
