@@ -116,7 +116,7 @@ func TestACopyRefusesTheSettingsThatItCannotRead(t *testing.T) {
 		r.Template = template
 		_, err := r.Try(nil, values{"settings": values{c.name: c.value}})
 		checkVerdict(t, fmt.Sprint(c), err, c.refusal != "", c.refusal)
-		if err == nil && !strings.Contains(fmt.Sprint(r.Pod), "value:"+c.name+"="+c.want+"]") {
+		if c.refusal == "" && !strings.Contains(fmt.Sprint(r.Pod), "value:"+c.name+"="+c.want+"]") {
 			t.Errorf("%v: the pod lacks the value", c)
 		}
 	}

@@ -59,8 +59,12 @@ func (c *company) installBuiltPrograms() {
 // expectFailure runs a script that must fail with an output that matches a pattern.
 func (c *company) expectFailure(script, pattern string) {
 	c.Helper()
-	if out, err := c.try("exec 2>&1; " + script); err == nil || !regexp.MustCompile(pattern).MatchString(out) {
-		c.Errorf("%s ended with %v, want a failure with %q", script, err, pattern)
+	out, err := c.try("exec 2>&1; " + script)
+	if err == nil {
+		c.Errorf("%s has succeeded, want it to fail", script)
+	}
+	if !regexp.MustCompile(pattern).MatchString(out) {
+		c.Errorf("the output of %s lacks %q", script, pattern)
 	}
 }
 

@@ -52,7 +52,10 @@ func run(s *site, names, settingsFile string) error {
 	if err == nil {
 		err = testAll(ctx, s, selected)
 	}
-	return errors.Join(err, s.remove(context.WithoutCancel(ctx)))
+	if left := s.remove(context.WithoutCancel(ctx)); left != nil {
+		err = errors.Join(err, fmt.Errorf("cannot remove all of %s (see docs/operate/test-recipes.md): %w", s.name, left))
+	}
+	return err
 }
 
 // testAll tests one product after another, also after a failure, and prints the table.

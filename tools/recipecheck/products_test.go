@@ -37,7 +37,8 @@ func TestSettingsReplaceTheDefaultsOfTheirProduct(t *testing.T) {
 		return selectProducts(names, file)
 	}
 
-	got, err := selectWith("Redis, postgresql", "\ufeffredis:\r\n  template: example.test/own:1\r\n  parameters: {backupSchedule: '@daily'}\r\n")
+	const fromWindows = "\ufeffredis:\r\n  template: example.test/own:1\r\n  parameters: {backupSchedule: '@daily'}\r\n"
+	got, err := selectWith("Redis, postgresql", fromWindows)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -192,21 +192,21 @@ func (s *site) remove(ctx context.Context) error {
 	}
 
 	log.Printf("Removing %s and its volumes.", s.name)
-	err := s.deleteDatabases(ctx)
-	if err == nil {
-		err = s.kubectl("delete", "namespace", s.name, waitFlag).run(ctx)
+	if err := s.deleteDatabases(ctx); err != nil {
+		return err
 	}
-	if err == nil {
-		err = s.deleteVolumes(ctx)
+	if err := s.kubectl("delete", "namespace", s.name, waitFlag).run(ctx); err != nil {
+		return err
 	}
-	if err == nil && s.ownsEnvironment {
-		err = runAll(ctx,
-			s.radial("env", "delete", s.name, "--yes", anyEnvironment), s.radial("group", "delete", s.name, "--yes", anyEnvironment))
+	if err := s.deleteVolumes(ctx); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("cannot remove all of %s (see docs/operate/test-recipes.md): %w", s.name, err)
+
+	if !s.ownsEnvironment {
+		return nil
 	}
-	return nil
+	return runAll(ctx,
+		s.radial("env", "delete", s.name, "--yes", anyEnvironment), s.radial("group", "delete", s.name, "--yes", anyEnvironment))
 }
 
 // deleteDatabases frees the nodes. The pods of Jobs would keep the PVC of the backups.
