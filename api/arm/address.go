@@ -4,6 +4,21 @@ package arm
 // edge only informs: it changes no health, and holds, grants and blocks nothing.
 const EdgeFound = "Found"
 
+// SharedSettings marks an address that a workload has only from a file or a ConfigMap whose addresses many workloads have too. Radial
+// then knows only that some of those workloads use some of those targets. It is zero for an address of the workload's own.
+//
+// A view draws the edges with one ID once: from each of their workloads to one node for the settings, and from that to each of their
+// targets. A workload has one edge to a target, and that is its own if it can be, so it may lack some edges of its shared settings.
+type SharedSettings struct {
+	// ID is opaque. It is equal for all edges of the same shared settings, and differs for any others in the installation.
+	ID string `json:"id"`
+	// Name is "file config.json" or "ConfigMap settings". It can differ between the workloads, and is empty for an outline.
+	Name string `json:"name,omitempty"`
+}
+
+// IsZero reports whether an address is the workload's own.
+func (s SharedSettings) IsZero() bool { return s == SharedSettings{} }
+
 // FoundParameter is the query parameter that asks for the edges of the kind [EdgeFound], with the value true. It applies to
 // [TopologyPath], to [GraphStreamPath], and to the graphs with health.
 const FoundParameter = "found"
@@ -17,7 +32,12 @@ type AddressList struct {
 	Edges []FoundEdge `json:"edges"`
 	// ExternalHosts has those of the workloads that the caller may inspect.
 	ExternalHosts []ExternalHost `json:"externalHosts"`
-	// Incomplete says where the server could not look, so that both lists may lack entries.
+	// Unresolved has the addresses within the cluster that lead to no resource that the caller may read, whether the target is hidden
+	// or missing. Like ExternalHosts, it has those of the workloads that the caller may inspect, so no graph and no stream has them.
+	Unresolved []UnresolvedAddress `json:"unresolved,omitempty"`
+	// FindingOff has the ids of the workloads whose annotation radapp.io/find-connections turns the search for addresses off.
+	FindingOff []string `json:"findingOff,omitempty"`
+	// Incomplete says where the server could not look, so that the lists may lack entries.
 	Incomplete []string `json:"incomplete,omitempty"`
 	// EntryPoints has those of each resource that has any, by its id. UnreadEntryPoints says where the server could not look for them.
 	EntryPoints       map[string][]EntryPoint `json:"entryPoints,omitempty"`
@@ -41,7 +61,8 @@ type FoundEdge struct {
 	From string `json:"from"`
 	To   string `json:"to"`
 	// FoundIn says where the address is, as in "variable DB_HOST from ConfigMap settings".
-	FoundIn string `json:"foundIn"`
+	FoundIn string         `json:"foundIn"`
+	Shared  SharedSettings `json:"shared,omitzero"`
 }
 
 // ExternalHost is an address outside the cluster.
@@ -50,6 +71,19 @@ type ExternalHost struct {
 	From string `json:"from"`
 	Host string `json:"host"`
 	// Port is 0 if the address has none.
-	Port    int    `json:"port,omitempty"`
-	FoundIn string `json:"foundIn"`
+	Port    int            `json:"port,omitempty"`
+	FoundIn string         `json:"foundIn"`
+	Shared  SharedSettings `json:"shared,omitzero"`
+}
+
+// UnresolvedAddress is an address without a target that the caller may read. It only repeats what the workload's settings say.
+type UnresolvedAddress struct {
+	// From is the id of the resource whose workload has the address.
+	From string `json:"from"`
+	// Host is as in "pg.data.svc.cluster.local". For an annotation radapp.io/uses-, it is the value, as in "workload:data/pg".
+	Host string `json:"host"`
+	// Port is 0 if the address has none.
+	Port    int            `json:"port,omitempty"`
+	FoundIn string         `json:"foundIn"`
+	Shared  SharedSettings `json:"shared,omitzero"`
 }

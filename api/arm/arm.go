@@ -253,6 +253,8 @@ type GraphConnection struct {
 	Name      string `json:"name,omitempty"`
 	// FoundIn says where the address of a connection of the kind [EdgeFound] is, as in "variable DB_HOST".
 	FoundIn string `json:"foundIn,omitempty"`
+	// Shared is set at both ends of a connection of the kind [EdgeFound] that is not the workload's own.
+	Shared SharedSettings `json:"shared,omitzero"`
 }
 
 // GraphOutput is an output resource.

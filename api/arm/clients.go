@@ -13,7 +13,7 @@ type ClientList struct {
 	Skipped []string `json:"skipped,omitempty"`
 }
 
-// ResourceClients is a resource or a workload with its clients, the nearest first.
+// ResourceClients is a resource or a workload with its clients, the nearest first, and then with those that only may be clients.
 type ResourceClients struct {
 	ResourceOutline
 	// Outline is as in a [TopologyNode].
@@ -43,4 +43,6 @@ type Client struct {
 	Through string `json:"through,omitempty"`
 	// Kind is that of the client's edge on that path, as in a [TopologyEdge].
 	Kind string `json:"kind"`
+	// Shared is set for a workload that only may be a client, because it has the address from shared settings. No path leads through it.
+	Shared SharedSettings `json:"shared,omitzero"`
 }

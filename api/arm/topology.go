@@ -105,6 +105,8 @@ type TopologyEdge struct {
 	Name string `json:"name,omitempty"`
 	// FoundIn says where the address of an edge of the kind [EdgeFound] is.
 	FoundIn string `json:"foundIn,omitempty"`
+	// Shared is set for an edge of the kind [EdgeFound] that is not the workload's own.
+	Shared SharedSettings `json:"shared,omitzero"`
 }
 
 // EdgeRecipe leads from a resource to the recipe that provisioned it, and EdgeOutput to an object that it consists of.

@@ -36,6 +36,11 @@ const (
 	//
 	//radial:annotation on workloads and Recipes; by users
 	AnnotationUses = "radapp.io/uses-"
+	// AnnotationFindConnections, if it is "false", keeps Radial from finding connections in the workload's addresses. The workload then
+	// has only those that it declares.
+	//
+	//radial:annotation on workloads; by users
+	AnnotationFindConnections = "radapp.io/find-connections"
 	// AnnotationApplication holds the name or id of the workload's application. The default is the one that the namespace
 	// supplies, or else the namespace's name.
 	//

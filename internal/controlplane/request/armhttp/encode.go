@@ -56,6 +56,13 @@ func appendNode(b []byte, n *wire.GraphResource) []byte {
 		if c.FoundIn != "" {
 			b = document.AppendString(append(b, `,"foundIn":`...), c.FoundIn)
 		}
+		if !c.Shared.IsZero() {
+			b = document.AppendString(append(b, `,"shared":{"id":`...), c.Shared.ID)
+			if c.Shared.Name != "" {
+				b = document.AppendString(append(b, `,"name":`...), c.Shared.Name)
+			}
+			b = append(b, '}')
+		}
 		return append(b, '}')
 	})
 	b = document.AppendList(append(b, `,"outputResources":`...), n.OutputResources, func(b []byte, o *wire.GraphOutput) []byte {

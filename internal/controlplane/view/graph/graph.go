@@ -172,7 +172,7 @@ func connection(id, direction string, e store.GraphEdge) arm.GraphConnection {
 }
 
 func derivedConnection(id, direction string, e arm.TopologyEdge) arm.GraphConnection {
-	return arm.GraphConnection{ID: id, Direction: direction, Kind: e.Kind, Name: e.Name, FoundIn: e.FoundIn}
+	return arm.GraphConnection{ID: id, Direction: direction, Kind: e.Kind, Name: e.Name, FoundIn: e.FoundIn, Shared: e.Shared}
 }
 
 func sortConnections(connections []arm.GraphConnection) {
