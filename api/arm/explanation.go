@@ -11,8 +11,8 @@ type Explanation struct {
 	// Chain begins with the subject of the question and ends with the root cause. If the subject is ready, it is the
 	// only entry.
 	Chain []Cause `json:"chain"`
-	// PossibleCauses are the failed targets of the informing edges of a workload that has failed by itself, such as those of the
-	// kind [EdgeFound].
+	// PossibleCauses are the failed targets of a workload that has failed by itself: those of its radapp.io/uses-, and then those of
+	// its informing edges, such as the kind [EdgeFound].
 	PossibleCauses []Cause `json:"possibleCauses,omitempty"`
 	// NextStep is the one thing to do about the root cause.
 	NextStep string `json:"nextStep,omitempty"`

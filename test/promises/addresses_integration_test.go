@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,7 +16,8 @@ import (
 	"github.com/radial-project/radial/test/promises/oracle"
 )
 
-// One tenant types the addresses of another's objects, which then come to exist. No answer may change for the first.
+// One tenant types the addresses of another's objects, which then come to exist. No answer may change for the first, for whom
+// they stay unresolved.
 func TestFoundEdgeRevealsNothingToAnotherTenant(t *testing.T) {
 	r := Start(t, Options{SQLite: true}).newRun()
 	result := r.guard(func() {
@@ -25,12 +27,15 @@ func TestFoundEdgeRevealsNothingToAnotherTenant(t *testing.T) {
 		r.apply(red, serviceObject("alias", object{"type": "ExternalName", "externalName": "vault." + blue.name + ".svc.cluster.local"}))
 		r.adoptServer(red, "front", nil)
 		probe := r.adoptServer(red, "probe", object{"radapp.io/uses-vault": "workload:" + blue.name + "/vault"},
-			"front", "alias", "ledger."+blue.name, "ledger."+blue.name+".svc", "rds."+blue.name, "back."+blue.name)
+			"front", "alias", "ledger."+blue.name, "ledger."+blue.name+".svc", "rds."+blue.name, "back."+blue.name,
+			"idle."+blue.name+".svc", "back."+blue.name+".svc", "loop."+blue.name+".svc", "ledger."+blue.name+".svc.cluster.local:80")
 		before := r.answersFor(red, probe)
 
 		r.create(blue)
 		r.apply(blue, serviceObject("rds", object{"type": "ExternalName", "externalName": "hidden.example"}),
-			serviceObject("back", object{"type": "ExternalName", "externalName": "front." + red.name + ".svc.cluster.local"}))
+			serviceObject("back", object{"type": "ExternalName", "externalName": "front." + red.name + ".svc.cluster.local"}),
+			serviceObject("loop", object{"type": "ExternalName", "externalName": "probe." + red.name + ".svc.cluster.local"}),
+			serviceObject("idle", object{"ports": []object{{"port": 80}}}))
 		r.adoptServer(blue, "vault", nil)
 		r.adoptServer(blue, "ledger", nil, "probe."+red.name)
 		r.eventually("the administrator's view of the addresses", func() string {
@@ -58,9 +63,26 @@ func TestFoundEdgeRevealsNothingToAnotherTenant(t *testing.T) {
 		if shown := before["show"]; !strings.Contains(shown, "/front") || !strings.Contains(shown, `"rds.`+blue.name) {
 			r.check(fmt.Errorf("the tenant sees %s, want its own edge and what it has typed as an external host", shown))
 		}
+		r.checkUnresolved(before["show"], "alias", "ledger."+blue.name+".svc", "idle."+blue.name+".svc", "back."+blue.name+".svc",
+			"loop."+blue.name+".svc", "ledger."+blue.name+".svc.cluster.local", "workload:"+blue.name+"/vault")
+		r.checkUnresolved(r.must(r.radial(Root, "show", probe, "-o", "json")), "idle."+blue.name+".svc")
 	})
 	if result.Failed() {
 		t.Error(result)
+	}
+}
+
+// checkUnresolved fails unless the JSON of radial show has exactly some unresolved hosts.
+func (r *run) checkUnresolved(shown string, want ...string) {
+	var list arm.AddressList
+	r.check(json.Unmarshal([]byte(shown), &list))
+
+	var got []string
+	for _, a := range list.Unresolved {
+		got = append(got, a.Host)
+	}
+	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+		r.check(fmt.Errorf("the unresolved addresses are %q, want %q", got, want))
 	}
 }
 

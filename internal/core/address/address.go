@@ -27,12 +27,19 @@ var (
 	passwordKey = lazyregexp.New(`(?i)(password|pwd)\s*=|:[^/]*@`)
 )
 
+// networkSchemes are the schemes, besides those of a [Technology], whose URLs begin with a host and not with a bucket or a path.
+var networkSchemes = []string{"http", "https", "ws", "wss", "grpc", "grpcs", "tcp", "udp", "dns", "ldap", "ldaps", "smtp", "smtps", "mqtt"}
+
 // Parse parses a URL, a host with an optional port, a list of those, or a connection string with keywords.
 // The host is empty if there is none, or if it cannot be distinguished from a password.
 func Parse(text string) (a Address) {
 	if text = strings.TrimSpace(text); len(text) > maxValue || strings.Contains(text, "\n") {
 		return a
 	}
+	if ip, err := netip.ParseAddr(text); err == nil && ip.Is6() && ip.Zone() == "" {
+		return Address{Host: ip.String(), Bare: true}
+	}
+
 	a.Credentials = passwordKey().MatchString(text)
 	server := text
 	if m := urlForm().FindStringSubmatch(text); m != nil {

@@ -69,6 +69,18 @@ func routes(c cluster, pod corev1.PodSpec, text string) string {
 	return strings.Join(all, " ")
 }
 
+// typed lists the addresses of a pod as they are shown without a target.
+func typed(pod corev1.PodSpec, text string, confirmed bool) string {
+	var all []string
+	read := func(Object) (map[string]string, bool) { return map[string]string{"a": text}, true }
+	for c := range (Workload{Namespace: "shop", Name: "web", Pod: &pod}).Candidates(read) {
+		if host, port := c.Typed(confirmed); host != "" {
+			all = append(all, strings.TrimSuffix(fmt.Sprintf("%s:%d", host, port), ":0"))
+		}
+	}
+	return strings.Join(slices.Compact(all), " ")
+}
+
 func withVariable(name, value string) corev1.PodSpec {
 	return corev1.PodSpec{Containers: []corev1.Container{{Env: []corev1.EnvVar{{Name: name, Value: value}}}}}
 }
@@ -103,6 +115,9 @@ func TestVariablesResolveAsInTheDNSOfTheCluster(t *testing.T) {
 		"X=https://pay.example/v1":         "pay.example",
 		"DB_HOST=db.example":               "db.example",
 		"DB_ADDR=192.0.2.1:5432":           "192.0.2.1:5432",
+		"X=postgres://[2001:db8::1]/shop":  "2001:db8::1",
+		"DB_HOST=2001:db8::1":              "2001:db8::1",
+		"DB_HOST=::1":                      "",
 		"X=Server=a.example;Database=shop": "a.example",
 
 		"WRITER_HOST=writer":                    "",
@@ -144,6 +159,43 @@ func TestFilesResolveAcrossNamespaces(t *testing.T) {
 	}
 }
 
+func TestOnlyDefiniteAddressesAreShownWithoutATarget(t *testing.T) {
+	for variable, want := range map[string]string{
+		"DB_HOST=pg.data.svc.cluster.local": "pg.data.svc.cluster.local",
+		"X=pg.data.svc:5432":                "pg.data.svc:5432",
+		"X=postgres://u:s3cret@pg:5433/a":   "pg:5433",
+		"X=http://apii/v1":                  "apii",
+		"X=Server=sql;Database=shop":        "sql",
+		"X=cache:6379":                      "cache:6379",
+		"BROKERS=queue:1234":                "queue:1234",
+		"DB_HOST=postgress":                 "postgress",
+		"POSTGRES_SERVER=db":                "db",
+
+		"MODE=api": "", "CACHE_BACKEND=memory": "", "DB_CONNECTION=mysql": "", "WEB_SERVER=puma": "", "USE_HOST=true": "",
+		"RABBITMQ_VHOST=orders": "", "BUCKET_URL=s3://pictures": "", "DB_URL=sqlite:///data": "", "TOOL=cache:7": "", "IMAGE=cache:6379": "",
+		"NO_PROXY=a.b.svc": "", "LISTEN_ADDR=web:80": "", "DB_PASSWORD=a.b.svc": "", "DOMAIN=svc.cluster.local": "", "DB_HOST=localhost": "",
+		"API_URL=http://api-${STAGE}/v1": "", "DB_HOST=5432": "", "X=a.example:5432": "",
+	} {
+		name, value, _ := strings.Cut(variable, "=")
+		if got := typed(withVariable(name, value), "", false); got != want {
+			t.Errorf("%s is shown as %q, want %q", variable, got, want)
+		}
+	}
+
+	for text, want := range map[string]string{
+		"database:\n  host: pg-rw\n":                                     "pg-rw",
+		"until nc -z pg-rw 5432; do :; done":                             "pg-rw",
+		"upstream app { server web:8080; }\nproxy_pass http://app/path;": "web:8080",
+		"host: the name of the server":                                   "",
+		"retry api 10 times":                                             "",
+		"url: http://%s.shop.svc":                                        "",
+	} {
+		if got := typed(withConfigMap, text, false); got != want {
+			t.Errorf("%q is shown as %q, want %q", text, got, want)
+		}
+	}
+}
+
 func TestServiceSelectsOnlyServersWithAllItsLabels(t *testing.T) {
 	s := service("shop", "api", corev1.ServiceSpec{Selector: map[string]string{"app": "api", "tier": ""}})
 	all := map[string]string{"app": "api", "tier": "", "more": "x"}
@@ -166,8 +218,8 @@ func checkText(t *testing.T, text string) {
 	}
 
 	for _, pod := range []corev1.PodSpec{withSecret, withVariable("DB_PASSWORD", text)} {
-		if got := routes(nil, pod, text); got != "" {
-			t.Fatalf("the secret %q gives the external hosts %q, want none", text, got)
+		if got := routes(nil, pod, text) + typed(pod, text, true); got != "" {
+			t.Fatalf("the secret %q gives the hosts %q, want none", text, got)
 		}
 	}
 
@@ -181,8 +233,8 @@ func checkText(t *testing.T, text string) {
 			if len(with.Services) > 0 && !foreign && !slices.Equal(with.Services, without.Services) {
 				t.Fatalf("%+v of %q has the route %+v, but %+v without other namespaces", c, text, with, without)
 			}
-			if with.ExternalHost != "" && !strings.ContainsAny(with.ExternalHost, ".") {
-				t.Fatalf("%q gives the external host %q, want one with a dot", text, with.ExternalHost)
+			if with.ExternalHost != "" && !strings.ContainsAny(with.ExternalHost, ".:") {
+				t.Fatalf("%q gives the external host %q, want an IP address or a name with a dot", text, with.ExternalHost)
 			}
 		}
 	}
@@ -192,7 +244,7 @@ func TestSecretsNeverBecomeHosts(t *testing.T) {
 	random := fuzztest.Rand(t)
 	parts := []string{
 		"a", "1", "@", "/", ":", "?", "#", ";", ",", " ", "\n", "host=", "@tcp(", ")", "https://", "a.example", "api", "alias", ".ledger",
-		"writer", ".svc", ":80", "kafka-0.", "kafka", "psql -h", "url: ", "- ",
+		"writer", ".svc", ":80", "kafka-0.", "kafka", "psql -h", "url: ", "- ", "${A_HOST:-", "}", `env("B", "`, `")`,
 	}
 	for range 2000 {
 		var text strings.Builder
@@ -205,7 +257,7 @@ func TestSecretsNeverBecomeHosts(t *testing.T) {
 
 func TestPasswordOfAURLIsNoExternalHost(t *testing.T) {
 	random := fuzztest.Rand(t)
-	parts := []string{"s3cret.example", ":1", "@", "/", ":", "?", "#", ";", ",", "host=", "https://"}
+	parts := []string{"s3cret.example", "s3cret", "s3cret.a.svc", ":1", "@", "/", ":", "?", "#", ";", ",", "host=", "https://"}
 	for range 2000 {
 		var password strings.Builder
 		for range random.IntN(6) {
@@ -213,7 +265,8 @@ func TestPasswordOfAURLIsNoExternalHost(t *testing.T) {
 		}
 
 		url := "postgres://user:" + password.String() + "@db.example/shop"
-		got := routes(nil, withVariable("DB_URL", url), "") + routes(nil, withConfigMap, "url: "+url)
+		got := routes(nil, withVariable("DB_URL", url), "") + routes(nil, withConfigMap, "url: "+url) +
+			typed(withVariable("DB_URL", url), "", false) + typed(withConfigMap, "url: "+url, false)
 		if strings.Contains(got, "s3cret") {
 			t.Fatalf("%q gives the external hosts %q, want no part of the password", url, got)
 		}
@@ -223,6 +276,7 @@ func TestPasswordOfAURLIsNoExternalHost(t *testing.T) {
 func FuzzCandidates(f *testing.F) {
 	f.Add("1/a@b")
 	f.Add("host: api\nurl: postgres://a:b@writer.ledger:80/c\nnc -z alias 80")
+	f.Add("a: ${A_HOST:-${B:-api}}\nb = os.getenv('C', 'api') or process.env.D || 'api'")
 	f.Fuzz(func(t *testing.T, text string) {
 		fuzztest.LimitAllocations(t, len(text), func() { checkText(t, text) })
 	})

@@ -21,18 +21,22 @@ const (
 )
 
 // Candidate is a host that may be an address. Until [Resolve] has confirmed it, the host may be any word of a setting, also of
-// a password, so it must not be shown.
+// a password, so only [Candidate.Typed] may be shown.
 type Candidate struct {
 	Host string
 	Port int
 	// Place says where the address is, as in "variable DB_HOST".
 	Place string
+	// List is the file or the ConfigMap that has the address.
+	List List
 
 	need need
 	// inbound is the word of the setting's name that makes it an address of the workload or of its clients, such as "allowed".
 	inbound string
 	// external is true if the host counts although it names no Service, and publicPort if the port may be shown.
 	external, publicPort bool
+	// public is true if the host is in no secret, and definite if its text alone also shows it to be an address within a cluster.
+	public, definite bool
 }
 
 // Candidates yields the candidates in all settings of a workload.
@@ -40,18 +44,23 @@ func (w Workload) Candidates(read Reader) iter.Seq[Candidate] {
 	return Candidates(w.Settings(read), unlimited)
 }
 
-// Candidates yields the candidates among the references of [Find], without those that add nothing to an earlier one. They share no
-// memory with the values of the settings.
+// Candidates yields the candidates among the references of [Find], without those that add nothing to an earlier one of their list.
+// They share no memory with the values of the settings.
 func Candidates(groups [][]Setting, afford Budget) iter.Seq[Candidate] {
 	return func(yield func(Candidate) bool) {
-		earlier := map[string][]Candidate{}
+		type key struct {
+			list List
+			host string
+		}
+		earlier := map[key][]Candidate{}
 		for r := range find(groups, nil, afford) {
 			c := r.Candidate()
-			if c.Host == "" || (c.need == needsImpossible && !c.external) || slices.ContainsFunc(earlier[c.Host], c.repeats) {
+			k := key{c.List, c.Host}
+			if c.Host == "" || (c.need == needsImpossible && !c.external) || slices.ContainsFunc(earlier[k], c.repeats) {
 				continue
 			}
 
-			earlier[c.Host] = append(earlier[c.Host], c)
+			earlier[k] = append(earlier[k], c)
 			if !yield(c) {
 				return
 			}
@@ -59,24 +68,65 @@ func Candidates(groups [][]Setting, afford Budget) iter.Seq[Candidate] {
 	}
 }
 
+// HostCandidate returns the candidate of a value that is known to be a host.
+func HostCandidate(host string) Candidate {
+	r := Reference{Address: Parse(host), Setting: Setting{Name: "host"}}
+	return r.Candidate()
+}
+
 // repeats reports whether an earlier candidate with the same host leads wherever c does.
 func (c Candidate) repeats(earlier Candidate) bool {
-	return c.Port == earlier.Port && c.need >= earlier.need && (earlier.inbound == "" || c.inbound == earlier.inbound) &&
-		(earlier.external || !c.external)
+	saysNoMore := (earlier.external || !c.external) && (earlier.definite || !c.definite)
+	return c.Port == earlier.Port && c.need >= earlier.need && (earlier.inbound == "" || c.inbound == earlier.inbound) && saysNoMore
 }
 
 // Candidate returns the part of the reference that [Resolve] needs.
 func (r *Reference) Candidate() Candidate {
-	c := Candidate{Host: strings.Clone(r.Host), Port: r.Port, Place: r.Setting.Place, need: max(r.mention.need, r.need())}
+	c := Candidate{Host: strings.Clone(r.Host), Port: r.Port, Place: r.Setting.Place, List: r.mention.list}
+	c.need = max(r.mention.need, r.need())
 	if m := inboundName().FindStringSubmatch(r.Setting.Name); m != nil {
 		c.inbound = strings.Clone(strings.ToLower(m[1]))
 	}
 
-	public := !r.Setting.Secret() && !r.isConfined()
+	c.public = !r.Setting.Secret() && !r.isConfined()
 	isAddress := r.Scheme != "" || r.Database != "" || r.isNamed() || mayNameService(r.Setting.Name)
-	c.external = public && isAddress && isExternal(r.Host) && r.MayBeServer(true)
-	c.publicPort = public && !r.mention.portGuessed
+	c.external = c.public && isAddress && isExternal(r.Host) && r.MayBeServer(true)
+	c.definite = c.public && c.inbound == "" && c.need < needsPort && !isExternal(r.Host) && r.isDefinite()
+	c.publicPort = c.public && !r.mention.portGuessed
 	return c
+}
+
+// isDefinite reports whether a reference is an address even if no Service has its name. A single word needs more evidence for that
+// than for naming a Service, because it may be a mode, a bucket or the name of a driver.
+func (r *Reference) isDefinite() bool {
+	if r.mention.uncertain || r.isDoubtful() || !wholeHost().MatchString(r.Host) {
+		return false
+	}
+
+	name := r.Setting.Name
+	switch {
+	case qualifiedLabels(strings.Split(r.Host, ".")) != nil:
+		return true
+	case r.Scheme != "":
+		return r.Port != 0 || TechnologyNamed(r.Scheme) != nil || slices.Contains(networkSchemes, r.Scheme)
+	case r.Database != "", r.mention.portGuessed:
+		return true
+	case r.Port != 0:
+		return r.isNamed() || mayNameService(name) || TechnologyOnPort(r.Port) != nil
+	}
+	return holdsOnlyHosts(name) && !slices.Contains(keywords, r.Host)
+}
+
+// Typed returns the host and the port of an address as the settings have them, or "" if they must not be shown as an address. confirmed
+// says whether the reader may know that the host names a Service. Without it, the result depends on nothing but the settings.
+func (c Candidate) Typed(confirmed bool) (host string, port int) {
+	switch {
+	case !c.public, !c.definite && !confirmed:
+		return "", 0
+	case !c.publicPort:
+		return c.Host, 0
+	}
+	return c.Host, c.Port
 }
 
 // need weighs the name and the value of the setting. A value that names a Service needs little further evidence.

@@ -21,6 +21,8 @@ var (
 	podName = lazyregexp.New(`-\d+$`)
 	// domainName matches a name with a dot whose last label can be a top-level domain.
 	domainName = lazyregexp.New(`^(?:[a-z0-9][a-z0-9-]*\.)+[a-z][a-z0-9-]+$`)
+	// wholeHost matches a name that begins with a letter, and whose labels are complete.
+	wholeHost = lazyregexp.New(`^[a-z](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$`)
 	// clusterSuffix matches the end of a name that only the cluster's DNS can answer.
 	clusterSuffix = lazyregexp.New(`\.(?:svc|svc\.cluster|cluster\.local|localhost)$|\.svc\..*\.local$`)
 )
@@ -149,7 +151,7 @@ func isHeadless(s *corev1.Service) bool { return s.Spec.ClusterIP == corev1.Clus
 // isExternal reports whether a host that names no Service can be outside the cluster.
 func isExternal(host string) bool {
 	if ip, err := netip.ParseAddr(host); err == nil {
-		return ip.Is4() && !ip.IsLoopback() && !ip.IsUnspecified()
+		return !ip.IsLoopback() && !ip.IsUnspecified() && !strings.HasPrefix(host, "::") // In ::80, the number is a port.
 	}
 	return domainName().MatchString(host) && !clusterSuffix().MatchString(host)
 }

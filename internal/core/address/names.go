@@ -24,6 +24,9 @@ var (
 	driverName = lazyregexp.New(`(?i)^(.*?)(` + driverWords + `|connection|backend|broker)$`)
 	// hostName matches the name of a setting that has nothing but an address. Its group is the prefix.
 	hostName = lazyregexp.New(`(?i)^(.*?)(?:host(?:name)?|server|addr(?:ess)?|ur[li]|endpoint|dsn)s?$`)
+	// strictHostName matches the names under which any word is a host, unless otherHostName does too.
+	strictHostName = lazyregexp.New(`(?i)(?:host(?:name)?s?|addr(?:ess)?)$`)
+	otherHostName  = lazyregexp.New(`(?i)(?:^|[_.-])(?:v|virtual[_.-]?)hosts?$|^hostname$`)
 	// inboundName matches the word of a name that makes its addresses those of the workload or of its clients.
 	inboundName = lazyregexp.New(
 		`(?i)(?:^|[_.-])(no_proxy|nonproxyhosts|dd_service|allow(?:ed)?|cors|trusted|whitelist|origins|advertised?)(?:$|[_.-])`)
@@ -38,6 +41,20 @@ var (
 		"pwd": "password", "database": "database", "db": "database", "dbname": "database", "name": "database",
 	}
 )
+
+// keywords are the values that switch something on or off, also under the name of a host.
+var keywords = []string{
+	"true", "false", "yes", "no", "on", "off", "none", "null", "nil", "auto", "default", "all", "any", "local", "enabled", "disabled",
+}
+
+// holdsOnlyHosts reports whether a single word under a name is a host, as it is under DB_HOST and POSTGRES_SERVER.
+func holdsOnlyHosts(name string) bool {
+	if strictHostName().MatchString(name) {
+		return !otherHostName().MatchString(name)
+	}
+	prefix, isServer := strings.CutSuffix(strings.ToLower(name), "server")
+	return isServer && (isDatabaseSection(prefix) || TechnologyNamed(Words(prefix)...) != nil)
+}
 
 // mayNameService reports whether a name suggests that its value is a host, if a Service has that name.
 func mayNameService(name string) bool {

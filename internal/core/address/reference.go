@@ -53,7 +53,7 @@ func find(groups [][]Setting, skip func(Setting) bool, afford Budget) iter.Seq[R
 					continue
 				}
 				searched = append(searched, s)
-				if s.Name != "" && !offer(mention{Setting: s, beside: func() []Setting { return group }}) {
+				if s.Name != "" && !offer(mention{Setting: s, list: s.list(), beside: func() []Setting { return group }}) {
 					return
 				}
 			}
@@ -90,7 +90,7 @@ func (r *Reference) MayBeServer(servicesKnown bool) bool {
 	switch {
 	case r.mention.serviceOnly, r.Setting.Confined, r.isDoubtful(), inboundName().MatchString(r.Setting.Name):
 		return false
-	case r.Bare && servicesKnown && !strings.Contains(r.Host, "."):
+	case r.Bare && servicesKnown && !strings.ContainsAny(r.Host, ".:"):
 		return false // A single word that names no Service, such as "true", is not a host.
 	}
 	return r.Scheme != "" || r.Database != "" || r.Port != 0 || r.isNamed()

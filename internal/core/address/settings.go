@@ -91,14 +91,23 @@ func (w Workload) Sources() (objects []Object) {
 // Settings returns a group with the settings of each container, followed by one for each file of the mounted ConfigMaps and Secrets.
 func (w Workload) Settings(read Reader) (groups [][]Setting) {
 	pod, left := w.Pod, new(allowance(maxCopied))
+	setInPod := map[string]bool{}
 	for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
 		variables := w.variables(c, read, left)
+		set := setVariables(c, variables)
+		maps.Copy(setInPod, set)
+
 		var all []Setting
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
-			all = append(all, variables[name])
+			s := variables[name]
+			if !s.Secret() {
+				s.Value = withDefaults(s, set, left)
+			}
+			all = append(all, s)
 		}
-		groups = append(groups, append(all, arguments(c, variables, left)...))
+		groups = append(groups, append(all, arguments(c, variables, set, left)...))
 	}
+
 	for _, v := range pod.Volumes {
 		mount := func(from Object, items []corev1.KeyToPath) {
 			files, _ := read(from)
@@ -107,7 +116,9 @@ func (w Workload) Settings(read Reader) (groups [][]Setting) {
 			}
 			for _, key := range slices.Sorted(maps.Keys(files)) {
 				if len(items) == 0 || slices.ContainsFunc(items, func(i corev1.KeyToPath) bool { return i.Key == key }) {
-					groups = append(groups, []Setting{{Value: files[key], Place: "file " + key + " of " + from.String(), From: from, Key: key}})
+					s := Setting{Value: files[key], Place: "file " + key + " of " + from.String(), From: from, Key: key}
+					s.Value = withDefaults(s, setInPod, left)
+					groups = append(groups, []Setting{s})
 				}
 			}
 		}
@@ -173,6 +184,22 @@ func (w Workload) variables(c corev1.Container, read Reader, left *allowance) ma
 	return all
 }
 
+// setVariables returns the names of a container's variables that have a value, also if that is not known.
+func setVariables(c corev1.Container, variables map[string]Setting) map[string]bool {
+	set := map[string]bool{}
+	for name, s := range variables {
+		if s.Value != "" || s.Unread {
+			set[name] = true
+		}
+	}
+	for _, e := range c.Env {
+		if e.ValueFrom != nil && e.ValueFrom.ConfigMapKeyRef == nil {
+			set[e.Name] = true
+		}
+	}
+	return set
+}
+
 // expand replaces the uses of public variables with their values, so that the result is no more secret than text. It
 // also knows the variables with the host of each Service, which Kubernetes sets.
 func expand(text string, uses *regexp.Regexp, variables map[string]Setting, left *allowance) string {
@@ -193,12 +220,16 @@ func expand(text string, uses *regexp.Regexp, variables map[string]Setting, left
 }
 
 // arguments returns the flags of a container's command line, followed by the whole line.
-func arguments(c corev1.Container, variables map[string]Setting, left *allowance) (all []Setting) {
+func arguments(c corev1.Container, variables map[string]Setting, set map[string]bool, left *allowance) (all []Setting) {
 	args := slices.Concat(c.Command, c.Args)
 	// A flag's name is not shown, because it may contain a value, as in -pPASSWORD.
 	place := "an argument of container " + c.Name
 	for i, arg := range args {
-		args[i] = expand(arg, shellUse(), variables, left)
+		s := Setting{Value: arg}
+		if i > 0 && flagArgument().MatchString(args[i-1]) {
+			s.Name = args[i-1]
+		}
+		args[i] = expand(withDefaults(s, set, left), shellUse(), variables, left)
 	}
 	if len(args) > 0 && isClient(args[0]) { // Its flags are read from the whole line.
 		return []Setting{{Value: commandLine(args), Place: place}}

@@ -22,7 +22,10 @@ var (
 	// schemeBefore matches the part of a URL before its host, and userAfter the rest of what only looks like a host.
 	schemeBefore = lazyregexp.New(`([a-z][a-z0-9]*)(?:\+\w+)?:///?(?:[^\s/]*@)?$`)
 	userAfter    = lazyregexp.New(`^(:[^\s/"',]*)?@`)
-	portAfter    = lazyregexp.New(`^\s+(\d{2,5})\b`)
+	// atSignAfter matches the rest of a URL whose password may have an unescaped delimiter, and wordAfter the rest of a sentence.
+	atSignAfter = lazyregexp.New(`^\S*@`)
+	wordAfter   = lazyregexp.New(`^ +[a-zA-Z]+(?:\s|$)`)
+	portAfter   = lazyregexp.New(`^\s+(\d{2,5})\b`)
 	// keyBefore matches a key, its separator and the earlier items of a list, and itemsBefore such items alone.
 	keyBefore   = lazyregexp.New(`([\w.-]+)["']?(\s*[:=]\s*|\s+)[\s"'\[]*(?:[\w.:/-]+["']?\s*,[\s"']*)*$`)
 	itemsBefore = lazyregexp.New(`^\s*(?:- )?[\s"'\[]*(?:[\w.:/-]+["']?\s*,[\s"']*)*$`)
@@ -33,6 +36,8 @@ var (
 	serviceWord   = lazyregexp.New(`^[a-z0-9-]*[a-z][a-z0-9-]*$`)
 	// singleAddress matches a word, a host with a port, and a URL with no more than those and a plain path.
 	singleAddress = lazyregexp.New(`^\s*(?:[a-z]+://[a-z0-9.-]+(?::\d+)?(?:/[\w/-]*)?|[a-zA-Z0-9.-]+(?::\d+)?)\s*$`)
+	// upstreamBlock matches the start of a group of servers of NGINX, whose name is no host.
+	upstreamBlock = lazyregexp.New(`\bupstream\s+([\w.-]+)\s*\{`)
 	xmlComment    = lazyregexp.New(`(?s)<!--.*?-->`)
 	xmlElement    = lazyregexp.New(`<([\w.:-]+)([^<>]*)>\s*([^<>\s]+)\s*</[\w.:-]+>`)
 	xmlProperty   = lazyregexp.New(`\b(?:name|key)="([\w.:-]+)"\s+value=`)
@@ -49,6 +54,9 @@ type mention struct {
 	need        need
 	// portGuessed means that the port is only a number that follows the host.
 	portGuessed bool
+	// uncertain means that its place in the text does not show it to be a whole host, whatever its key is.
+	uncertain bool
+	list      List
 }
 
 // mentions returns the possible addresses inside the value of a setting, except for those in comment lines.
@@ -63,6 +71,7 @@ func mentions(s Setting, afford Budget) (all []mention) {
 	confined := s.Secret() || sensitiveName().MatchString(s.Name) || isAddress
 
 	t := &textScan{lines: strings.Split(plainText(s.Value), "\n"), listKey: s.Name, hints: map[string]bool{}, afford: afford}
+	t.inCode = isCode(s.Key)
 	for i, line := range t.lines {
 		if !isComment(line) {
 			t.scanLine(i)
@@ -70,17 +79,36 @@ func mentions(s Setting, afford Budget) (all []mention) {
 	}
 
 	all = append(clientCalls(s.Value), t.found...)
+	upstreams := upstreamsIn(s.Value)
 	for i := range all {
-		all[i].Place = s.Place
-		all[i].Embedded, all[i].Confined = true, confined
+		m := &all[i]
+		m.Place, m.list = s.Place, s.list()
+		m.Embedded, m.Confined = true, confined
+		if len(upstreams) > 0 && upstreams[Parse(m.Value).Host] {
+			m.uncertain = true
+		}
 	}
 	return all
+}
+
+// upstreamsIn returns the names of the groups of servers that a text declares.
+func upstreamsIn(text string) map[string]bool {
+	if !strings.Contains(text, "upstream") {
+		return nil
+	}
+
+	names := map[string]bool{}
+	for _, m := range upstreamBlock().FindAllStringSubmatch(text, -1) {
+		names[strings.ToLower(m[1])] = true
+	}
+	return names
 }
 
 // textScan is the search of one text.
 type textScan struct {
 	lines  []string
 	afford Budget
+	inCode bool
 	// listKey is the key of the list that the current line may be an item of.
 	listKey string
 	// hints caches the results of isHint.
@@ -103,7 +131,7 @@ func (t *textScan) scanLine(i int) {
 	hintedUntil := -1
 	for _, at := range hostInText().FindAllStringSubmatchIndex(line, -1) {
 		if mayBeHost(line, at, at[0] <= hintedUntil || t.isHint(t.listKey)) && t.afford(maxContext) {
-			if m := hostAt(line, at, t.listKey); m.Value != "" {
+			if m := t.hostAt(line, at); m.Value != "" {
 				t.add(m, i, at[0])
 			}
 		}
@@ -143,7 +171,7 @@ func (t *textScan) isHint(word string) bool {
 	return hint
 }
 
-// mayBeHost spares most words of a text the costly patterns of [hostAt]. hinted says whether a hint precedes the word.
+// mayBeHost spares most words of a text the costly patterns of [textScan.hostAt]. hinted says whether a hint precedes the word.
 func mayBeHost(line string, at []int, hinted bool) bool {
 	host := line[at[2]:at[3]]
 	if !strings.Contains(host, ".") && !serviceWord().MatchString(host) {
@@ -181,28 +209,34 @@ func keyOf(before, listKey string) (key string, assigned bool) {
 }
 
 // hostAt returns a match of hostInText as a mention. It has no value if its surroundings do not make it an address.
-func hostAt(line string, at []int, listKey string) mention {
+func (t *textScan) hostAt(line string, at []int) mention {
 	before, after := line[max(at[0]-maxContext, 0):at[0]], line[at[1]:min(at[1]+maxValue, len(line))]
 	host, value := line[at[2]:at[3]], line[at[2]:at[1]]
 	if userAfter().MatchString(after) || strings.HasPrefix(after, "://") {
 		return mention{}
 	}
+
+	hasPort := at[4] >= 0
+	isPart := strings.HasSuffix(before, "$") || strings.HasSuffix(before, "%") || strings.HasSuffix(before, "}") ||
+		(!hasPort && strings.IndexAny(after, "${%") == 0)
 	if m := schemeBefore().FindStringSubmatch(before); m != nil { // A variable may make the whole URL invalid.
-		key, _ := keyOf(strings.TrimSuffix(before, m[0]), listKey)
-		return mention{Setting: Setting{Name: key, Value: m[1] + "://" + value}, serviceOnly: true}
+		key, _ := keyOf(strings.TrimSuffix(before, m[0]), t.listKey)
+		uncertain := isPart || atSignAfter().MatchString(after)
+		return mention{Setting: Setting{Name: key, Value: m[1] + "://" + value}, serviceOnly: true, uncertain: uncertain}
 	}
 
 	// A word in a path or an image is no host, and one in a URL may be a part of its password.
 	word := before[strings.LastIndexAny(before, " \t")+1:]
-	if strings.HasSuffix(word, "/") {
+	if strings.HasSuffix(word, "/") || (!hasPort && isExpression(before, host, after, t.inCode)) {
 		return mention{}
 	}
 
-	key, assigned := keyOf(before, listKey)
-	named, hasPort := namesHost(key), at[4] >= 0
-	m := mention{Setting: Setting{Name: key, Value: value}, serviceOnly: true}
+	key, assigned := keyOf(before, t.listKey)
+	named, inURL := namesHost(key), strings.Contains(word, "://")
+	m := mention{Setting: Setting{Name: key, Value: value}, serviceOnly: true, uncertain: isPart || inURL}
 	if hasPort || (assigned && named && !strings.HasPrefix(after, ":")) {
-		m.serviceOnly = !strings.Contains(host, ".") || strings.Contains(word, "://")
+		m.serviceOnly = !strings.Contains(host, ".") || inURL
+		m.uncertain = m.uncertain || (!hasPort && wordAfter().MatchString(after))
 		return m
 	}
 

@@ -28,7 +28,8 @@ const AnnotationMoveTo = "radapp.io/move-to"
 //radial:annotation on proposed Recipes; by `radial adopt`
 const AnnotationAdoptedFrom = "radapp.io/adopted-from"
 
-// Settings are the annotations with a fixed name that a user sets on a workload. Callers must not change the list.
+// Settings are the annotations with a fixed name that a user sets on a workload, and whose change holds its rollout. Callers must not
+// change the list.
 var Settings = []string{radapp.AnnotationEnabled, radapp.AnnotationApplication, radapp.AnnotationEnvironment, radapp.AnnotationContainers}
 
 // ignoredAnnotations are valid radapp.io annotations that belong to other parts of Radial or to another
@@ -115,6 +116,11 @@ func OptedOut(annotations map[string]string) bool {
 	return strings.ToLower(annotations[radapp.AnnotationEnabled]) == "false"
 }
 
+// FindingOff reports whether radapp.io/find-connections is "false", in any case.
+func FindingOff(annotations map[string]string) bool {
+	return strings.EqualFold(annotations[radapp.AnnotationFindConnections], "false")
+}
+
 // ParseIntent parses the annotations of a workload. It never fails: invalid annotations are listed in
 // Problems and the others still apply.
 func ParseIntent(annotations map[string]string) Intent {
@@ -122,17 +128,13 @@ func ParseIntent(annotations map[string]string) Intent {
 		Application: strings.TrimSpace(annotations[radapp.AnnotationApplication]),
 		Environment: strings.TrimSpace(annotations[radapp.AnnotationEnvironment]),
 	}
-	var enabled bool
+	enabled := strings.EqualFold(annotations[radapp.AnnotationEnabled], "true")
 	for _, k := range slices.Sorted(maps.Keys(annotations)) {
 		v := annotations[k]
 		switch {
 		case !strings.HasPrefix(k, radapp.AnnotationPrefix):
-		case k == radapp.AnnotationEnabled:
-			switch strings.ToLower(v) {
-			case "true":
-				enabled = true
-			case "false":
-			default:
+		case k == radapp.AnnotationEnabled, k == radapp.AnnotationFindConnections:
+			if !strings.EqualFold(v, "true") && !strings.EqualFold(v, "false") {
 				in.addProblem(k, "%s is %q; it must be 'true' or 'false'", k, v)
 			}
 		case k == radapp.AnnotationApplication, k == radapp.AnnotationEnvironment, k == radapp.AnnotationStatus,
@@ -227,7 +229,7 @@ func suggestAnnotation(key string) string {
 	}
 	distance := func(a, b string) int { return core.Distance(a, b, len(a)+len(b)) }
 	best, least := "", -1
-	for _, known := range Settings {
+	for _, known := range append(slices.Clone(Settings), radapp.AnnotationFindConnections) {
 		if d := distance(suffix, strings.TrimPrefix(known, radapp.AnnotationPrefix)); least < 0 || d < least {
 			best, least = known, d
 		}

@@ -9,6 +9,7 @@
 //   - The reads, the watches and the memory have limits of their own, which tenants divide by the rule of package share.
 //   - For a viewer who does not see the target of an address, [Findings.For] returns the same as if that target and its Service did not
 //     exist.
+//   - Whether settings are shared depends only on the workloads and the Services of one namespace and resource group.
 //   - A resource gets only the hosts that lead to it, from objects in the namespace of its own Service.
 package discovery
 
@@ -21,6 +22,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/runtime/task"
 )
@@ -52,6 +54,8 @@ type State struct {
 	// Presence says whether the workload exists. Generation changes with its settings.
 	Presence   Presence
 	Generation int64
+	// FindingOff is true if the workload's annotation turns its findings off.
+	FindingOff bool
 }
 
 // Presence says whether a workload exists.
@@ -144,6 +148,15 @@ func (f *Finder) Await(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// ExternalHostOf returns the host outside the cluster that a host means in a namespace, which is another if it names a Service of the type
+// ExternalName there. It returns "" for any other Service of that namespace.
+func (f *Finder) ExternalHostOf(in core.Namespace, host string) string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	own := &directory{r: newResolver(f, nil), cluster: in.Cluster, only: in.Name}
+	return address.Resolve(own, in.Name, address.HostCandidate(host)).ExternalHost
 }
 
 // Run makes a pass after each change, until ctx is done.

@@ -146,6 +146,9 @@ func describe(s Sight) string {
 	for _, h := range s.ExternalHosts {
 		parts = append(parts, h.Host)
 	}
+	for _, u := range s.Unresolved {
+		parts = append(parts, "?"+u.Host)
+	}
 	return strings.TrimSpace(strings.Join(append(parts, s.Incomplete), " "))
 }
 
@@ -168,7 +171,7 @@ func TestAddressesLeadToWorkloadsAndToTheResourcesOfRecipes(t *testing.T) {
   metadata: {ownerReferences: [{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: pg, controller: true}]}}`)
 	w.resource("data", "postgres").Objects = []string{core.KubernetesID("local", "data", "postgresql.cnpg.io", "Cluster", "pg").Key()}
 
-	const want = "shop/api bank/api data/redis data/postgres pay.example"
+	const want = "shop/api bank/api data/redis data/postgres pay.example ?stranger"
 	if got := describe(w.find()["shop/web"].For(everything)); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -215,7 +218,7 @@ func TestHiddenTargetLooksLikeOneThatDoesNotExist(t *testing.T) {
 func TestFindingsSayWhatCouldNotBeRead(t *testing.T) {
 	for resource, want := range map[string]string{
 		"configmaps":  "shop/api Radial may not read ConfigMap settings.",
-		"services":    "Radial may not watch the Services in namespace shop.",
+		"services":    "?api Radial may not watch the Services in namespace shop.",
 		"deployments": unreadWorkload,
 	} {
 		w := &world{t: t, refuse: func(listed, _ string) bool { return listed == resource }}

@@ -19,6 +19,7 @@ const (
 // Findings say where the addresses of one workload lead, for every viewer. They are immutable. Nil findings are those of a workload
 // that has not been read yet.
 type Findings struct {
+	// addresses has the workload's own first.
 	addresses []finding
 	// gap says what could not be examined of the workload and its own namespace.
 	gap string
@@ -34,22 +35,29 @@ type finding struct {
 	targets []*core.ID
 	// private is true if the route passes an alias in a third namespace, which a viewer must not learn of.
 	private bool
-	// external is the host outside the cluster that the address leads to, and fallback the one that it would lead to if the other
-	// namespaces had no Services.
-	external, fallback endpoint
+	// full is listed in place of the targets for a viewer who reads everything. Any other gets fallback, which is what the address
+	// would lead to if the other namespaces had no Services.
+	full, fallback lead
+	shared         arm.SharedSettings
 }
 
-type endpoint struct {
-	host string
-	port int
+func (a finding) isEmpty() bool {
+	return len(a.targets) == 0 && a.full.host == "" && a.fallback.host == ""
+}
+
+// lead is a host outside the cluster, or else an unresolved address. It is zero if there is nothing to list.
+type lead struct {
+	host     string
+	port     int
+	external bool
 }
 
 func (f *Findings) equal(other *Findings) bool {
 	return f.gap == other.gap && slices.EqualFunc(f.unsure, other.unsure, slices.Equal) &&
 		slices.EqualFunc(f.entryPoints, other.entryPoints, entrypoint.Equal) &&
 		slices.EqualFunc(f.addresses, other.addresses, func(a, b finding) bool {
-			return a.place == b.place && a.private == b.private && a.external == b.external && a.fallback == b.fallback &&
-				slices.Equal(a.targets, b.targets)
+			return a.place == b.place && a.private == b.private && a.full == b.full && a.fallback == b.fallback &&
+				a.shared == b.shared && slices.Equal(a.targets, b.targets)
 		})
 }
 
@@ -65,10 +73,11 @@ func (v Viewer) sees(id *core.ID) bool { return v.SeesAll || v.Sees(*id) }
 
 // Sight is what one viewer sees of [Findings].
 type Sight struct {
-	// Edges has one edge for each target, and ExternalHosts each host once. The latter lack the field From.
+	// Edges has one edge for each target. ExternalHosts and Unresolved have each address once, without the field From.
 	Edges         []arm.TopologyEdge
 	ExternalHosts []arm.ExternalHost
-	// Incomplete says why both may lack entries.
+	Unresolved    []arm.UnresolvedAddress
+	// Incomplete says why they may lack entries.
 	Incomplete string
 }
 
@@ -83,28 +92,32 @@ func (f *Findings) For(v Viewer) Sight {
 		s.Incomplete = unreadTargets
 	}
 
-	linked, listed := map[*core.ID]bool{}, map[endpoint]bool{{}: true}
+	linked, listed := map[*core.ID]bool{}, map[lead]bool{{}: true}
 	for _, a := range f.addresses {
-		external := a.fallback
+		to := a.fallback
 		if v.ReadsAll {
-			external = a.external
+			to = a.full
 		}
 
 		for _, target := range a.targets {
 			if (a.private && !v.SeesAll) || !v.sees(target) {
 				continue
 			}
-			external = endpoint{}
+			to = lead{}
 			if !linked[target] {
 				linked[target] = true
-				s.Edges = append(s.Edges, arm.TopologyEdge{To: target.String(), Kind: arm.EdgeFound, FoundIn: a.place})
+				s.Edges = append(s.Edges, arm.TopologyEdge{To: target.String(), Kind: arm.EdgeFound, FoundIn: a.place, Shared: a.shared})
 			}
 		}
 
-		if !listed[external] {
-			listed[external] = true
-			s.ExternalHosts = append(s.ExternalHosts, arm.ExternalHost{Host: external.host, Port: external.port, FoundIn: a.place})
+		switch {
+		case listed[to]:
+		case to.external:
+			s.ExternalHosts = append(s.ExternalHosts, arm.ExternalHost{Host: to.host, Port: to.port, FoundIn: a.place, Shared: a.shared})
+		default:
+			s.Unresolved = append(s.Unresolved, arm.UnresolvedAddress{Host: to.host, Port: to.port, FoundIn: a.place, Shared: a.shared})
 		}
+		listed[to] = true
 	}
 	return s
 }

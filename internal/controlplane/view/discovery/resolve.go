@@ -79,40 +79,60 @@ func (r *resolver) resolveAll() map[string]*Findings {
 
 	for _, ns := range r.f.namespaces {
 		services := r.f.watchOf(entrypoint.Service, ns.id)
-		for key, w := range ns.workloads {
+		groups := map[string][]*resolution{}
+		for _, w := range ns.workloads {
 			if services.state == starting || (w.scan == nil && w.State.Presence != Unknown) {
 				r.awaits = true
-			} else {
-				all[key] = r.resolve(ns, w, services)
+				continue
+			}
+			group := strings.ToLower(w.ID.Group())
+			groups[group] = append(groups[group], r.resolve(ns, w, services))
+		}
+
+		for group, members := range groups {
+			markShared(ns.id, group, members)
+			for _, m := range members {
+				all[m.of.Key] = m.findings
 			}
 		}
 	}
 	return all
 }
 
-func (r *resolver) resolve(ns *namespace, w *adopted, services *kindWatch) *Findings {
+// resolution is a workload whose findings have an entry for each of its candidates, until [markShared] completes them.
+type resolution struct {
+	of       *adopted
+	findings *Findings
+	holder   address.Holder
+}
+
+func (r *resolver) resolve(ns *namespace, w *adopted, services *kindWatch) *resolution {
 	f := &Findings{gap: gapOf(ns, w, services)}
+	result := &resolution{of: w, findings: f}
 	if w.scan == nil {
-		return f
+		return result
 	}
 
+	result.holder.Technology = w.scan.technology
 	dns, own := &directory{r: r, cluster: ns.id.Cluster}, &directory{r: r, cluster: ns.id.Cluster, only: ns.id.Name}
 	for _, c := range w.scan.candidates {
 		route, fallback := address.Resolve(dns, ns.id.Name, c), address.Resolve(own, ns.id.Name, c)
-		a := finding{place: c.Place, external: endpoint{route.ExternalHost, route.Port}, fallback: endpoint{fallback.ExternalHost, fallback.Port}}
+		a := finding{place: c.Place, full: leadOf(c, route, route.Target() != nil), fallback: leadOf(c, fallback, false)}
 		if last := route.Target(); last != nil {
 			a.targets = r.targetsOf(ns.id.Cluster, last)
 			a.private = slices.ContainsFunc(route.Services, func(s *corev1.Service) bool {
 				return s.Namespace != ns.id.Name && s.Namespace != last.Namespace
 			})
 		}
+		result.holder.Add(c, countedService(w, route, a.targets))
 
 		if slices.Contains(a.targets, w.ID) { // It is the workload's own address.
-			a.targets = nil
+			a.targets, a.full = nil, lead{}
+			if !a.private {
+				a.fallback = lead{}
+			}
 		}
-		if len(a.targets) > 0 || a.external.host != "" || a.fallback.host != "" {
-			f.addresses = append(f.addresses, a)
-		}
+		f.addresses = append(f.addresses, a)
 	}
 
 	for _, name := range dns.asked {
@@ -120,7 +140,16 @@ func (r *resolver) resolve(ns *namespace, w *adopted, services *kindWatch) *Find
 			f.unsure = append(f.unsure, ids)
 		}
 	}
-	return f
+	return result
+}
+
+// leadOf returns what is listed for an address if the viewer sees no target of its route. confirmed is as for [address.Candidate.Typed].
+func leadOf(c address.Candidate, route address.Route, confirmed bool) lead {
+	if route.ExternalHost != "" {
+		return lead{host: route.ExternalHost, port: route.Port, external: true}
+	}
+	host, port := c.Typed(confirmed)
+	return lead{host: host, port: port}
 }
 
 // gapOf says what could not be examined of a workload and of the Services in its namespace.

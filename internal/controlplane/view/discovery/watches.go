@@ -84,6 +84,10 @@ type clusterWatches struct {
 }
 
 func (c *clusterWatches) all() []*kindWatch {
+	if c == nil {
+		return nil
+	}
+
 	all := []*kindWatch{c.across}
 	for _, w := range c.namespaces {
 		all = append(all, w)

@@ -19,8 +19,8 @@ const (
 	// maxCandidates limits the possible addresses of one workload, and maxText the [address.Budget] of the search for them.
 	maxCandidates = 1000
 	maxText       = 2 << 20
-	// entryOverhead estimates the bytes of a candidate or a label without its strings.
-	entryOverhead = 80
+	// entryOverhead and candidateOverhead estimate the bytes of a label and of a candidate without their strings.
+	entryOverhead, candidateOverhead = 80, 130
 )
 
 // retryBackoff is the delay before a workload is read again of which something could not be read.
@@ -59,6 +59,7 @@ type scan struct {
 	hasLabels  bool
 	labels     map[string]string
 	candidates []address.Candidate
+	technology *address.Technology
 	// gap says what could not be examined. If another attempt may succeed, retryAt is its time.
 	gap      string
 	retryAt  time.Time
@@ -74,7 +75,7 @@ func (s *scan) size() (n int) {
 		n += entryOverhead + len(key) + len(value)
 	}
 	for _, c := range s.candidates {
-		n += entryOverhead + len(c.Host) + len(c.Place)
+		n += candidateOverhead + len(c.Host) + len(c.Place)
 	}
 	return n
 }
@@ -229,7 +230,7 @@ func (r *reading) run() error {
 // scan finds the candidates of a workload.
 func (r *reading) scan(w *workload.Workload) *scan {
 	template := w.Template()
-	s := &scan{hasLabels: true, labels: template.Labels}
+	s := &scan{hasLabels: true, labels: template.Labels, technology: address.ServerTechnology(w.Kind, &template.Spec)}
 	settings := address.Workload{Namespace: w.GetNamespace(), Name: w.GetName(), Pod: &template.Spec}
 	groups := settings.Settings(r.readerFor(s))
 

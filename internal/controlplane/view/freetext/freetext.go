@@ -36,7 +36,7 @@ var (
 	plainAnnotations = []string{
 		"deployment.kubernetes.io/", "meta.helm.sh/", "pv.kubernetes.io/", "volume.kubernetes.io/", "kubectl.kubernetes.io/restartedAt",
 		"kubectl.kubernetes.io/default-container", radapp.AnnotationOwner, radapp.AnnotationEnabled, radapp.AnnotationApplication,
-		radapp.AnnotationEnvironment, radapp.AnnotationContainers, radapp.AnnotationReadyCondition,
+		radapp.AnnotationEnvironment, radapp.AnnotationContainers, radapp.AnnotationFindConnections, radapp.AnnotationReadyCondition,
 	}
 )
 

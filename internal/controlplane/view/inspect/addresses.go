@@ -17,7 +17,12 @@ func (s *Service) Addresses(ctx context.Context, id core.ID) (arm.AddressList, e
 		return arm.AddressList{}, err
 	}
 
-	return s.Topology.Addresses(ctx, store.Node{ID: stored.ID.String(), State: stored.State}, func(b topology.OwnedObject) (bool, error) {
+	return s.Topology.Addresses(ctx, store.Node{ID: stored.ID.String(), State: stored.State}, s.inspector(ctx))
+}
+
+// inspector checks the right of a request's caller to read the YAML of a workload.
+func (s *Service) inspector(ctx context.Context) topology.Inspector {
+	return func(b topology.OwnedObject) (bool, error) {
 		cluster, err := s.Connect(ctx, b.Object.Plane.Name)
 		if err != nil {
 			return false, err
@@ -28,5 +33,5 @@ func (s *Service) Addresses(ctx context.Context, id core.ID) (arm.AddressList, e
 			return false, nil
 		}
 		return err == nil, err
-	})
+	}
 }

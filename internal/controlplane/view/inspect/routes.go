@@ -126,13 +126,13 @@ func (api API) database(ctx context.Context, r *armhttp.Request) (wire.Database,
 
 func (api API) clients(ctx context.Context, r *armhttp.Request) (wire.ClientList, error) {
 	if r.Query("id") == "" && r.Query("name") != "" {
-		return api.Topology.Clients(ctx, core.ID{}, r.Query("name"))
+		return api.Topology.Clients(ctx, core.ID{}, r.Query("name"), api.inspector(ctx))
 	}
 	id, err := api.id(r, "id")
 	if err != nil {
 		return wire.ClientList{}, err
 	}
-	return api.Topology.Clients(ctx, id, "")
+	return api.Topology.Clients(ctx, id, "", api.inspector(ctx))
 }
 
 func (api API) subject(r *armhttp.Request) (resource, object core.ID, _ error) {

@@ -3,10 +3,12 @@ package topology
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/view/discovery"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -21,9 +23,13 @@ const (
 	maxPossibleCauses = 5
 )
 
+// Inspector reports whether the request's caller may read the YAML of a workload.
+type Inspector func(OwnedObject) (bool, error)
+
 // Addresses returns the entry points of a resource or of an application's members for the request's caller, and says where the addresses
-// of the adopted workloads among them lead. It includes the external hosts of a workload only if mayInspect allows that.
-func (h *Hub) Addresses(ctx context.Context, subject store.Node, mayInspect func(OwnedObject) (bool, error)) (arm.AddressList, error) {
+// of the adopted workloads among them lead. It includes the external hosts and the unresolved addresses of a workload only if
+// mayInspect allows that.
+func (h *Hub) Addresses(ctx context.Context, subject store.Node, mayInspect Inspector) (arm.AddressList, error) {
 	list := arm.AddressList{Edges: []arm.FoundEdge{}, ExternalHosts: []arm.ExternalHost{}, EntryPoints: map[string][]arm.EntryPoint{}}
 	r, err := rightsOf(ctx)
 	if err != nil {
@@ -90,7 +96,7 @@ func namespacesOf(records []*record) (all []core.Namespace) {
 
 // sizeOf estimates the memory of an answer.
 func sizeOf(list arm.AddressList) int {
-	n := len(list.Edges) + len(list.ExternalHosts)
+	n := len(list.Edges) + len(list.ExternalHosts) + len(list.Unresolved)
 	for _, entryPoints := range list.EntryPoints {
 		for _, e := range entryPoints {
 			n += 1 + len(e.Addresses)
@@ -115,7 +121,7 @@ func (m *model) adoptedAt(keys []string) []*node {
 }
 
 // addAddresses adds what has been found for a node, which may be nil.
-func (r rights) addAddresses(list *arm.AddressList, n *node, mayInspect func(OwnedObject) (bool, error)) error {
+func (r rights) addAddresses(list *arm.AddressList, n *node, mayInspect Inspector) error {
 	if n == nil {
 		return nil
 	}
@@ -127,16 +133,21 @@ func (r rights) addAddresses(list *arm.AddressList, n *node, mayInspect func(Own
 		return nil
 	}
 
-	seen := r.findingsOf(n)
-	for _, e := range r.derivedEdges(n, true).edges {
+	seen, edges := r.findingsOf(n), r.derivedEdges(n, true).edges
+	if n.owner.FindingOff {
+		list.FindingOff = append(list.FindingOff, from)
+	}
+	for _, e := range edges {
 		if e.Kind == arm.EdgeFound {
-			list.Edges = append(list.Edges, arm.FoundEdge{From: from, To: e.To, FoundIn: e.FoundIn})
+			list.Edges = append(list.Edges, arm.FoundEdge{From: from, To: e.To, FoundIn: e.FoundIn, Shared: e.Shared})
 		}
 	}
 	if seen.Incomplete != "" {
 		list.Incomplete = append(list.Incomplete, fmt.Sprintf("%s %s: %s", n.record.owner.Kind, n.record.owner.Name, seen.Incomplete))
 	}
-	if len(seen.ExternalHosts) == 0 {
+
+	unresolved := append(seen.Unresolved, unresolvedUses(n.record, edges)...)
+	if len(seen.ExternalHosts)+len(unresolved) == 0 {
 		return nil
 	}
 
@@ -152,10 +163,28 @@ func (r rights) addAddresses(list *arm.AddressList, n *node, mayInspect func(Own
 		host.From = from
 		list.ExternalHosts = append(list.ExternalHosts, host)
 	}
+	for _, a := range unresolved {
+		a.From = from
+		list.Unresolved = append(list.Unresolved, a)
+	}
 	return nil
 }
 
-// PossibleCauses returns the failed targets of the derived edges of an adopted workload, as far as the request's caller sees them.
+// unresolvedUses returns the annotations of an adopted workload that name another workload, and for which it has none of some edges.
+func unresolvedUses(r *record, edges []arm.TopologyEdge) (all []arm.UnresolvedAddress) {
+	for _, c := range r.urls {
+		isSelf := strings.EqualFold(c.Host, r.owner.Name) && (c.Namespace == "" || c.Namespace == r.owner.Namespace)
+		if !isSelf && !slices.ContainsFunc(edges, func(e arm.TopologyEdge) bool { return e.Name == c.Name }) {
+			all = append(all, arm.UnresolvedAddress{
+				Host: workload.UsesWorkload + path.Join(c.Namespace, c.Host), FoundIn: "annotation " + radapp.AnnotationUses + c.Name,
+			})
+		}
+	}
+	return all
+}
+
+// PossibleCauses returns the failed targets of the derived edges of an adopted workload, as far as the request's caller sees them. Those
+// of shared settings come last.
 func (h *Hub) PossibleCauses(ctx context.Context, id core.ID) (causes []arm.Cause, _ error) {
 	r, err := rightsOf(ctx)
 	if err != nil {
@@ -202,6 +231,9 @@ func possibleCause(target *record, e arm.TopologyEdge, h Health) arm.Cause {
 	c.Message = fmt.Sprintf("connection %s leads to it, and it is %s", e.Name, h.Value)
 	if e.Kind == arm.EdgeFound {
 		c.Message = fmt.Sprintf("%s has its address, and it is %s", e.FoundIn, h.Value)
+	}
+	if !e.Shared.IsZero() {
+		c.Message = fmt.Sprintf("%s, which many workloads share, has its address, and it is %s", e.FoundIn, h.Value)
 	}
 	if h.Reason != "" {
 		c.Message += ": " + strings.TrimSuffix(h.Reason, ".")

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/view/discovery"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/budget"
 )
@@ -21,8 +22,9 @@ const (
 )
 
 // Clients returns what depends on the resource with an id or, if that is zero, on those with a name. It follows only the edges that the
-// request's caller sees in the topology. The clients of an application are those of its members, outside it.
-func (h *Hub) Clients(ctx context.Context, id core.ID, name string) (arm.ClientList, error) {
+// request's caller sees in the topology. The clients of an application are those of its members, outside it. Those of an external
+// database include the workloads with its host for which mayInspect returns true.
+func (h *Hub) Clients(ctx context.Context, id core.ID, name string, mayInspect Inspector) (arm.ClientList, error) {
 	r, err := rightsOf(ctx)
 	if err != nil {
 		return arm.ClientList{}, err
@@ -45,7 +47,7 @@ func (h *Hub) Clients(ctx context.Context, id core.ID, name string) (arm.ClientL
 	}
 
 	defer m.findEdges()()
-	m.awaitFindings(ctx)
+	finder := m.awaitFindings(ctx)
 	m.awaitClusters(ctx, m.withMembers(""))
 
 	nodes := m.publishedNodes()
@@ -53,7 +55,9 @@ func (h *Hub) Clients(ctx context.Context, id core.ID, name string) (arm.ClientL
 		return arm.ClientList{}, err
 	}
 
-	return newClientSearch(r, nodes).answer(selects), ctx.Err()
+	search := newClientSearch(r, nodes)
+	search.finder, search.mayInspect = finder, mayInspect
+	return search.answer(selects), ctx.Err()
 }
 
 // publishedNodes returns all nodes for use without the lock, because a check of rights may read the store.
@@ -72,6 +76,9 @@ type clientSearch struct {
 	// derived has the derived edges that the caller sees, and incomplete counts the workloads that may lack some.
 	derived    map[*node][]arm.TopologyEdge
 	incomplete int
+	// finder and mayInspect serve the search for the clients of external databases.
+	finder     *discovery.Finder
+	mayInspect Inspector
 	// tracker is nil for a reader of the plane.
 	tracker *tracker
 	// left is the number of clients that the answer may still get. It is negative if some were omitted.
@@ -142,45 +149,76 @@ func (s *clientSearch) outlineOf(n *node) arm.ResourceOutline {
 	return n.outline(s.tracker.healthOf(n.key))
 }
 
-// clientsOf searches breadth first, so that each client appears once, with its shortest path.
+// user is a node with an edge that the caller sees.
+type user struct {
+	node *node
+	edge arm.TopologyEdge
+}
+
+// clientsOf searches breadth first, so that each client appears once, with its shortest path. The workloads that only have the subject's
+// address from shared settings come last, and no path has a shared edge.
 func (s *clientSearch) clientsOf(subject *node) (clients []arm.Client) {
-	queue, reached := []*node{subject}, map[*node]bool{subject: true}
+	queue := []*node{subject}
 	for _, n := range s.nodes {
 		if n.full.subject.memberOf.Value().application == subject.key && s.sees(n) {
-			queue, reached[n] = append(queue, n), true
+			queue = append(queue, n)
+		}
+	}
+	servers := slices.Concat(s.serversOf(subject), s.describersOf(subject))
+	queue = append(queue, servers...)
+
+	subjects, reached := len(queue), map[*node]bool{}
+	for _, n := range queue {
+		reached[n] = true
+	}
+	add := func(u user, through string) {
+		if reached[u.node] {
+			return
+		}
+		if s.left--; s.left >= 0 {
+			clients = append(clients, arm.Client{ResourceOutline: s.outlineOf(u.node), Through: through, Kind: u.edge.Kind, Shared: u.edge.Shared})
+			queue, reached[u.node] = append(queue, u.node), true
 		}
 	}
 
-	servers := s.serversOf(subject)
-	for _, n := range servers {
-		queue, reached[n] = append(queue, n), true
+	var direct []user
+	for _, n := range queue {
+		// The other databases of a server are not clients of this one.
+		isSibling := func(u user) bool { return slices.Contains(servers, n) && u.node.record.describesServer() }
+		direct = append(direct, slices.DeleteFunc(s.usersOf(n), isSibling)...)
+	}
+	direct = append(direct, s.hostUsers(subject)...)
+	for _, u := range direct {
+		if u.edge.Shared.IsZero() {
+			add(u, "")
+		}
 	}
 
-	subjects := len(queue)
-	for i := 0; i < len(queue); i++ {
-		for _, user := range s.users[queue[i].key] {
-			// The other databases of a server are not clients of this one.
-			isSibling := slices.Contains(servers, queue[i]) && user.record.describesServer()
-			if reached[user] || isSibling || !s.sees(user) {
-				continue
+	for i := subjects; i < len(queue) && s.left >= 0; i++ {
+		for _, u := range s.usersOf(queue[i]) {
+			if u.edge.Shared.IsZero() {
+				add(u, queue[i].record.id.String())
 			}
-			kind, visible := s.edge(user, queue[i])
-			if !visible {
-				continue
-			}
-			if s.left--; s.left < 0 {
-				return clients
-			}
-
-			client := arm.Client{ResourceOutline: s.outlineOf(user), Kind: kind}
-			if i >= subjects {
-				client.Through = queue[i].record.id.String()
-			}
-			clients = append(clients, client)
-			queue, reached[user] = append(queue, user), true
 		}
+	}
+
+	for _, u := range direct {
+		add(u, "")
 	}
 	return clients
+}
+
+// usersOf returns the nodes whose edge to a node the caller sees.
+func (s *clientSearch) usersOf(to *node) (users []user) {
+	for _, from := range s.users[to.key] {
+		if !s.sees(from) {
+			continue
+		}
+		if e, visible := s.edge(from, to); visible {
+			users = append(users, user{from, e})
+		}
+	}
+	return users
 }
 
 // describesServer reports whether a resource is that of a Recipe with values, as for an adopted database.
@@ -199,23 +237,23 @@ func (s *clientSearch) serversOf(n *node) (servers []*node) {
 	return servers
 }
 
-// edge returns the kind of the first edge between two nodes that the caller sees.
-func (s *clientSearch) edge(from, to *node) (kind string, visible bool) {
+// edge returns the first edge between two nodes that the caller sees.
+func (s *clientSearch) edge(from, to *node) (_ arm.TopologyEdge, visible bool) {
 	v := s.rights.viewOf(from)
 	if v == nil {
-		return "", false
+		return arm.TopologyEdge{}, false
 	}
 
 	var shown struct{ Edges []arm.TopologyEdge }
 	_ = json.Unmarshal([]byte(string(v.head)+"}"), &shown) // The head lacks only its closing brace.
 	for _, e := range slices.Concat(shown.Edges, s.derived[from]) {
 		if strings.EqualFold(e.To, to.key) {
-			return e.Kind, true
+			return e, true
 		}
 	}
 
 	isParent := slices.ContainsFunc(from.record.links, func(l link) bool { return l.key == to.key && l.isChild() })
-	return arm.EdgeOutput, isParent && (s.rights.graph || !v.subject.own.outline)
+	return arm.TopologyEdge{Kind: arm.EdgeOutput}, isParent && (s.rights.graph || !v.subject.own.outline)
 }
 
 // isChild reports whether a link leads to a resource that the recipe of its source has created.

@@ -85,8 +85,8 @@ func (d derived) equal(other derived) bool {
 }
 
 // derivedEdges returns the edges of a node's URLs, and with found also the found edges to the targets that no other edge leads to.
-// Of a resource that the caller may not read, only a GraphReader sees them, and only their targets and kinds. found also adds the entry
-// points, which only the readers of the resource see.
+// Of a resource that the caller may not read, only a GraphReader sees them, and only their targets, kinds and the ids of shared settings.
+// found also adds the entry points, which only the readers of the resource see.
 func (r rights) derivedEdges(n *node, found bool) derived {
 	var entryPoints []arm.EntryPoint
 	if found {
@@ -107,7 +107,7 @@ func (r rights) derivedEdges(n *node, found bool) derived {
 	var outline derived
 	d := r.resolveEdges(n, found)
 	for _, e := range d.edges {
-		if e := (arm.TopologyEdge{To: e.To, Kind: e.Kind}); !slices.Contains(outline.edges, e) {
+		if e := (arm.TopologyEdge{To: e.To, Kind: e.Kind, Shared: arm.SharedSettings{ID: e.Shared.ID}}); !slices.Contains(outline.edges, e) {
 			outline.edges = append(outline.edges, e)
 		}
 	}

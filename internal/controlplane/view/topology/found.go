@@ -174,7 +174,7 @@ func (c change) concernsSearch() bool {
 func stateOfOwner(state liveState) discovery.State {
 	switch {
 	case state.object != nil:
-		return discovery.State{Presence: discovery.Present, Generation: state.object.generation}
+		return discovery.State{Presence: discovery.Present, Generation: state.object.generation, FindingOff: state.object.findingOff}
 	case state.known:
 		return discovery.State{Presence: discovery.Absent}
 	case state.awaited:

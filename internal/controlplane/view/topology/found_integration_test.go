@@ -61,7 +61,7 @@ func outboundOf(nodes []arm.GraphResource, id string) (edges []arm.TopologyEdge)
 	for _, n := range nodes {
 		for _, c := range n.Connections {
 			if n.ID == id && c.Direction == graph.Outbound {
-				edges = append(edges, arm.TopologyEdge{To: c.ID, Kind: c.Kind, Name: c.Name, FoundIn: c.FoundIn})
+				edges = append(edges, arm.TopologyEdge{To: c.ID, Kind: c.Kind, Name: c.Name, FoundIn: c.FoundIn, Shared: c.Shared})
 			}
 		}
 	}

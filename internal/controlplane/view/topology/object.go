@@ -40,6 +40,8 @@ type object struct {
 	stopped bool
 	// held is true for a workload whose rollout waits for its connections.
 	held bool
+	// findingOff is true for a workload whose annotation turns its found edges off.
+	findingOff bool
 	// registration is set for a Recipe and for an annotated workload.
 	registration *registration
 }
@@ -177,6 +179,7 @@ func (o *object) summarizeWorkload(id core.ID, w *workload.Workload) {
 	o.containers, o.rollingOut = containersAt(w.Unstructured, w.Kind.Template...), !w.Rollout.AllUpdated || w.Held()
 	o.stopped = w.Stopped()
 	o.held = w.Held()
+	o.findingOff = workload.FindingOff(w.Annotations)
 	a := w.Assess()
 	reason := sentence(a.Message)
 	if a.Stage == workload.InAdoption && w.Held() {

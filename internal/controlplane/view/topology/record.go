@@ -51,8 +51,10 @@ type record struct {
 	declared, edges []arm.TopologyEdge
 	outputs, needs  []string
 	urls            []graph.URLConnection
-	recipe          *recipeRun
-	backups         *arm.BackupStatus
+	// server is the address in the connection data of a resource, such as a database.
+	server  serverAddress
+	recipe  *recipeRun
+	backups *arm.BackupStatus
 	// links lead to the outputs, and to the other targets of edges that are not resources.
 	links []link
 	// deletionPending is true if the resource has [radapp.TagPendingDeletion].
@@ -98,12 +100,13 @@ type link struct {
 
 // storedStatus has the fields of a resource's status that the topology shows.
 type storedStatus struct {
-	RecipeStatus string
-	RecipeError  core.Code
-	Existing     bool
-	Recipe       *struct{ Name, TemplateKind, TemplatePath string }
-	Identity     *arm.WorkloadIdentity
-	Backups      *arm.BackupStatus
+	RecipeStatus   string
+	RecipeError    core.Code
+	Existing       bool
+	Recipe         *struct{ Name, TemplateKind, TemplatePath string }
+	Identity       *arm.WorkloadIdentity
+	Backups        *arm.BackupStatus
+	ComputedValues json.RawMessage
 }
 
 func isResource(id core.ID) bool { return strings.EqualFold(id.Plane.Type, localPlane.Plane.Type) }
@@ -145,6 +148,9 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 	rec.addLinks(limit(outputs, &rec.truncated), limit(edges, &rec.truncated))
 	rec.addIdentity(status.Identity)
 	rec.backups = status.Backups
+	if rec.layer == arm.LayerResource {
+		rec.server = cmp.Or(serverIn(status.ComputedValues), serverIn(r.Properties))
+	}
 	return rec
 }
 
