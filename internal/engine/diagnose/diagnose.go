@@ -110,8 +110,10 @@ type link struct {
 	resource *arm.Resource
 	// drift and possibleCauses are what the delegate has returned.
 	drift, possibleCauses []arm.Cause
-	// unexplained means that the subject is a workload with a symptom for which no declared connection accounts.
+	// unexplained means that the subject is a workload with a symptom for which no radapp.io/connection- accounts. used then has the
+	// states of the targets of its radapp.io/uses-.
 	unexplained bool
+	used        []*link
 }
 
 // failing reports whether the link is known not to be ready.

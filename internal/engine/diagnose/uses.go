@@ -3,6 +3,7 @@ package diagnose
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -20,13 +21,8 @@ import (
 // containerTypes are the types whose resources the host of a URL can name.
 var containerTypes = []string{"Applications.Core/containers", "Radius.Compute/containers"}
 
-// examineUses returns the first failing target of the radapp.io/uses- annotations of a workload or a Recipe, or nil.
-// A Recipe of another namespace is reached only through the paired resource, for which the controller has checked access.
-func (q *inquiry) examineUses(ctx context.Context, p path, o *object, uses []workload.Connection) *link {
-	return firstFailing(q.followUses(ctx, p, o, uses)...)
-}
-
-// followUses returns the state of each target, which is nil for one that is not examined.
+// followUses returns the state of each target of the radapp.io/uses- annotations of a workload or a Recipe, which is nil for one that is
+// not examined. A Recipe of another namespace is reached only through the paired resource, for which the controller has checked access.
 func (q *inquiry) followUses(ctx context.Context, p path, o *object, uses []workload.Connection) []*link {
 	return each(q, afford(q, uses), func(c workload.Connection) *link {
 		var candidates []core.ID
@@ -116,7 +112,8 @@ func (q *inquiry) probe(ctx context.Context, id core.ID) (err error) {
 	return err
 }
 
-// possibleCauses returns the failed targets of the informing edges of the workload in a chain whose failure nothing else explains.
+// possibleCauses returns the failed targets of the uses and the informing edges of the workload in a chain whose failure nothing else
+// explains.
 func (q *inquiry) possibleCauses(ctx context.Context, l *link) (causes []arm.Cause) {
 	var owned *arm.Resource
 	for l != nil && l.possibleCauses == nil && !l.unexplained {
@@ -133,9 +130,15 @@ func (q *inquiry) possibleCauses(ctx context.Context, l *link) (causes []arm.Cau
 		return l.possibleCauses
 	}
 
+	for _, target := range l.used {
+		if target.failing() {
+			causes = append(causes, boundCause(possibleCauseOf(target)))
+		}
+	}
+
 	resource := cmp.Or(l.resource, owned)
 	if resource == nil {
-		return nil
+		return causes
 	}
 
 	found, err := q.askForPossibleCauses(ctx, resource.ID)
@@ -143,9 +146,25 @@ func (q *inquiry) possibleCauses(ctx context.Context, l *link) (causes []arm.Cau
 		q.skip("what its addresses lead to: " + err.Error())
 	}
 	for _, c := range found {
-		causes = append(causes, boundCause(c))
+		if !slices.ContainsFunc(causes, func(known arm.Cause) bool { return Describe(known) == Describe(c) }) {
+			causes = append(causes, boundCause(c))
+		}
 	}
 	return causes
+}
+
+// possibleCauseOf sums the chain of a failing connection up. It names the last workload of the chain, or else its root.
+func possibleCauseOf(connection *link) arm.Cause {
+	root := connection.root()
+	c := root.Cause
+	for l := connection; l != nil; l = l.cause {
+		if workload.KindNamed(l.Kind) != nil {
+			c = l.Cause
+		}
+	}
+
+	c.Reason, c.Message = root.Reason, fmt.Sprintf("connection %s leads to it, and it is not ready: %s", connection.Name, root.Message)
+	return c
 }
 
 func (q *inquiry) askForPossibleCauses(ctx context.Context, resource string) ([]arm.Cause, error) {

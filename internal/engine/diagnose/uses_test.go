@@ -58,6 +58,21 @@ func TestUsesLeadToTheWorkloadBehindADatabase(t *testing.T) {
 	}
 }
 
+func TestOwnFailureComesBeforeAFailingUse(t *testing.T) {
+	objects := append(usedObjects(t, "db"), workloadtest.Objects(t, `{apiVersion: v1, kind: Pod,
+		metadata: {name: web-1, labels: {app: web, pod-template-hash: abc}, ownerReferences: [{kind: ReplicaSet, name: web-abc, controller: true,
+		apiVersion: apps/v1}]}, status: {phase: Running, containerStatuses: [{name: main, state: {waiting: {reason: CrashLoopBackOff}}}]}}`)...)
+	web := objects[0].Object
+	web["spec"].(map[string]any)["selector"] = map[string]any{"matchLabels": map[string]any{"app": "web"}}
+	delete(web["status"].(map[string]any), "availableReplicas")
+
+	e := wantRoot(t, sourcesOf(objects, plane{}), objectID("apps", "Deployment", "web"),
+		workloadtest.Root{Reason: "CrashLoopBackOff", Object: "Pod shop/web-1"})
+	if want := "Possible causes:\n  - StatefulSet shop/sql: connection it leads to it"; !strings.Contains(Text(e), want) {
+		t.Errorf("got:\n%s\nwant %q", Text(e), want)
+	}
+}
+
 func TestUsesRevealNoHiddenWorkload(t *testing.T) {
 	explain := func(uses string) string {
 		s := sourcesOf(usedObjects(t, uses), plane{})

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -31,11 +32,12 @@ func ObjectOf(w *workload.Workload) Object {
 }
 
 // examineWorkload reports, in this order: why the controller holds a workload, a problem of its pods that no
-// dependency can cause, a failing dependency, and any other problem of its pods.
+// dependency can cause, a failing connection, any other problem of its pods, and a failing target of radapp.io/uses-. Such a target
+// is only a possible cause of the pods' problem, because nothing shows that they need it.
 func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *workload.Workload) *link {
 	a := w.Assess()
-	var connections []*link
-	var paired, rollout, used, restore *link
+	var connections, used []*link
+	var paired, rollout, restore *link
 	own := l // The parallel steps must not share l, which followPaired changes.
 	q.parallel(func() { rollout = q.examineRollout(ctx, own, w) }, func() {
 		connections = each(q, afford(q, w.Intent.Connections), func(c workload.Connection) *link {
@@ -43,7 +45,7 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 		})
 	}, func() {
 		if w.Intent.Adopted {
-			used = q.examineUses(ctx, p, own.object, w.Intent.Uses)
+			used = q.followUses(ctx, p, own.object, w.Intent.Uses)
 		}
 	}, func() {
 		if w.Intent.Adopted && a.Status.Container != "" {
@@ -51,7 +53,7 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 		}
 	}, func() { restore = q.awaitedRestore(ctx, own.object, &w.Template().Spec) })
 	rollout.ID, rollout.operation, rollout.resource = l.ID, l.operation, l.resource
-	dependency := cmp.Or(firstFailing(connections...), used)
+	dependency := firstFailing(connections...)
 	if rollout.failing() {
 		dependency = cmp.Or(dependency, restore)
 	}
@@ -66,7 +68,16 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 		return adoptionProblem(l, w, a, connections, paired)
 	case rollout.failing() && !symptoms[rollout.root().Reason]:
 		return rollout
-	case dependency == nil && paired.failing() && paired.Reason != ReasonNotFound:
+	}
+
+	if dependency == nil && firstFailing(used...) != nil {
+		if rollout.failing() && rollout.root().Reason != reasonJobRunning {
+			rollout.unexplained, rollout.used = true, used
+			return rollout
+		}
+		dependency = firstFailing(used...)
+	}
+	if dependency == nil && paired.failing() && paired.Reason != ReasonNotFound {
 		dependency = paired
 	}
 	if dependency != nil {
@@ -84,6 +95,9 @@ func despiteDependency(rollout *link, a workload.Assessment) string {
 	c := meta.FindStatusCondition(a.Status.Conditions, radapp.ConditionConnectionUnconfirmed)
 	if rollout.ready && c != nil && c.Reason == radapp.ReasonRolledBack {
 		return "its pods are back: " + c.Message
+	}
+	if root := rollout.root(); rollout.failing() && root != rollout {
+		return fmt.Sprintf("%s, and %s reports %s while something that it uses is not ready", rollout.Message, Describe(root.Cause), root.Reason)
 	}
 	return rollout.Message + ", and something that it uses is not ready"
 }
