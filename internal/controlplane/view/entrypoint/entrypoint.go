@@ -160,6 +160,11 @@ func (o *Object) readService(u *unstructured.Unstructured) {
 }
 
 func (o *Object) readIngress(i *networkingv1.Ingress) {
+	scheme := "http://"
+	if hasTLSElsewhere(i) {
+		scheme = "" // Either scheme may be turned off.
+	}
+
 	// A rule without a host, and the default backend, answer at the addresses of the load balancer.
 	var balancers []string
 	for _, balancer := range i.Status.LoadBalancer.Ingress {
@@ -167,7 +172,7 @@ func (o *Object) readIngress(i *networkingv1.Ingress) {
 			balancer.IP = "[" + balancer.IP + "]"
 		}
 		if host := cmp.Or(balancer.Hostname, balancer.IP); host != "" {
-			balancers = append(balancers, "http://"+host)
+			balancers = append(balancers, scheme+host)
 		}
 	}
 
@@ -180,7 +185,7 @@ func (o *Object) readIngress(i *networkingv1.Ingress) {
 		case secure[host] || secure["*."+domain] || secure[""]:
 			o.add(b.Service.Name, []string{"https://" + host})
 		default:
-			o.add(b.Service.Name, []string{"http://" + host})
+			o.add(b.Service.Name, []string{scheme + host})
 		}
 	}
 
@@ -194,6 +199,18 @@ func (o *Object) readIngress(i *networkingv1.Ingress) {
 		}
 	}
 	add(i.Spec.DefaultBackend, "")
+}
+
+// tlsAnnotations give an Ingress a certificate without spec.tls, or turn plain HTTP off.
+var tlsAnnotations = []string{
+	"alb.ingress.kubernetes.io/certificate-arn", "alb.ingress.kubernetes.io/listen-ports", "alb.ingress.kubernetes.io/ssl-redirect",
+	"networking.gke.io/managed-certificates", "ingress.gcp.kubernetes.io/pre-shared-cert", "kubernetes.io/ingress.allow-http",
+	"appgw.ingress.kubernetes.io/appgw-ssl-certificate", "nginx.ingress.kubernetes.io/force-ssl-redirect",
+	"traefik.ingress.kubernetes.io/router.tls",
+}
+
+func hasTLSElsewhere(i *networkingv1.Ingress) bool {
+	return slices.ContainsFunc(tlsAnnotations, func(key string) bool { return i.Annotations[key] != "" })
 }
 
 // tlsHosts returns the hosts for which an Ingress has a certificate. The empty host matches every host.

@@ -55,3 +55,13 @@ func TestEachServiceGetsOnlyTheAddressesThatLeadToIt(t *testing.T) {
 		}
 	}
 }
+
+func TestIngressWithACertificateOfItsCloudHasNoScheme(t *testing.T) {
+	for _, annotation := range []string{"alb.ingress.kubernetes.io/certificate-arn", "networking.gke.io/managed-certificates"} {
+		o := Of(workloadtest.Objects(t, `{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: it, annotations: {`+annotation+`: a}},
+			spec: {defaultBackend: {service: {name: web}}, rules: [{host: a.example}]}, status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}`)[0])
+		if got, want := fmt.Sprint(o.Backends), "[{web [a.example 192.0.2.1]}]"; got != want {
+			t.Errorf("with %s: got %s, want %s", annotation, got, want)
+		}
+	}
+}
