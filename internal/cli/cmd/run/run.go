@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/pods"
@@ -118,8 +119,24 @@ func (o *options) open(ctx context.Context, args []string) (*pods.Subject, error
 	return pods.Open(ctx, o.factory, &o.Selector, args...)
 }
 
+// lacksVariables returns the error for a subject none of whose workloads has connection variables.
+func lacksVariables(s *pods.Subject) error {
+	for _, w := range s.Owners {
+		intent := workload.ParseIntent(w.GetAnnotations())
+		i := slices.IndexFunc(intent.Uses, func(c workload.Connection) bool { return c.WorkloadURL() == "" })
+		if i >= 0 && !intent.Connected() && w.GetKind() != "Recipe" {
+			name := intent.Uses[i].Name
+			return core.Errorf(core.CodeNotFound, "%s has no connection variables, because %s injects none: rename it to %s, which restarts the pods",
+				pods.Describe(w), radapp.AnnotationUses+name, radapp.AnnotationConnection+name)
+		}
+	}
+	return core.Errorf(core.CodeNotFound,
+		"%s has no workload with connection variables: add a connection, or see radial why if its rollout is held", s.Name)
+}
+
 // prepare gives a program the connections of the subject's workload, or else the connection to the subject itself.
 func (o *options) prepare(ctx context.Context, s *pods.Subject, p *program) error {
+	noVariables := lacksVariables(s) // The next statement changes the owners.
 	secrets := map[*unstructured.Unstructured]recipeSecrets{}
 	connected := slices.DeleteFunc(s.Owners, func(w *unstructured.Unstructured) bool {
 		secrets[w] = readRecipeSecrets(ctx, s.Cluster, w)
@@ -136,8 +153,7 @@ func (o *options) prepare(ctx context.Context, s *pods.Subject, p *program) erro
 	case len(p.command) == 0:
 		return missingProgram()
 	case len(connected) == 0:
-		return core.Errorf(core.CodeNotFound,
-			"%s has no workload with connection variables: add a connection, or see radial why if its rollout is held", s.Name)
+		return noVariables
 	case len(connected) > 1:
 		return pods.Ambiguous(s.Name, connected)
 	}
