@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -13,9 +14,11 @@ import (
 
 // addresses are the fields of a summary that come from an [arm.AddressList].
 type addresses struct {
-	FoundEdges    []arm.FoundEdge    `json:"foundEdges,omitempty"`
-	ExternalHosts []arm.ExternalHost `json:"externalHosts,omitempty"`
-	Incomplete    []string           `json:"incomplete,omitempty"`
+	FoundEdges    []arm.FoundEdge         `json:"foundEdges,omitempty"`
+	ExternalHosts []arm.ExternalHost      `json:"externalHosts,omitempty"`
+	Unresolved    []arm.UnresolvedAddress `json:"unresolved,omitempty"`
+	FindingOff    []string                `json:"findingOff,omitempty"`
+	Incomplete    []string                `json:"incomplete,omitempty"`
 
 	EntryPoints       map[string][]arm.EntryPoint `json:"entryPoints,omitempty"`
 	UnreadEntryPoints []string                    `json:"unreadEntryPoints,omitempty"`
@@ -36,29 +39,66 @@ func (s *summary) addAddresses(ctx context.Context, api *client.Client, id core.
 		return
 	}
 	s.addresses = addresses{
-		FoundEdges: list.Edges, ExternalHosts: list.ExternalHosts, Incomplete: list.Incomplete,
+		FoundEdges: list.Edges, ExternalHosts: list.ExternalHosts, Unresolved: list.Unresolved, FindingOff: list.FindingOff,
+		Incomplete:  list.Incomplete,
 		EntryPoints: list.EntryPoints, UnreadEntryPoints: list.UnreadEntryPoints, WithoutGatewayAPI: list.WithoutGatewayAPI,
 	}
 }
 
-func (a addresses) addressTables() (edges, hosts ui.Table) {
-	edges, hosts = ui.NewTable("WORKLOAD", "USES", "GROUP", "FOUND IN"), ui.NewTable("WORKLOAD", "EXTERNAL HOST", "FOUND IN")
+// edgeTables returns the tables of the workloads' own edges and of those from shared settings.
+func (a addresses) edgeTables() (own, shared ui.Table) {
+	own, shared = ui.NewTable("WORKLOAD", "USES", "GROUP", "FOUND IN"), ui.NewTable("WORKLOAD", "MAY USE", "GROUP", "SHARED SETTINGS")
 	for _, e := range a.FoundEdges {
-		to, _ := core.ParseID(e.To) // The server has formatted it.
-		edges.Add(ui.NameFromID(e.From), to.Name(), to.Group(), e.FoundIn)
-	}
-	for _, h := range a.ExternalHosts {
-		host := h.Host
-		if h.Port != 0 {
-			host = net.JoinHostPort(h.Host, strconv.Itoa(h.Port))
+		table := &own
+		if !e.Shared.IsZero() {
+			table = &shared
 		}
-		hosts.Add(ui.NameFromID(h.From), host, h.FoundIn)
+		to, _ := core.ParseID(e.To) // The server has formatted it.
+		table.Add(ui.NameFromID(e.From), to.Name(), to.Group(), e.FoundIn)
 	}
-	return edges, hosts
+	return own, shared
 }
 
-// gapsText says where the server could not look for addresses.
-func (a addresses) gapsText() string {
-	return bullets("The list of found connections and external hosts is incomplete", a.Incomplete) +
+func (a addresses) hostTables() (external, unresolved ui.Table) {
+	external = ui.NewTable("WORKLOAD", "EXTERNAL HOST", "FOUND IN")
+	for _, h := range a.ExternalHosts {
+		external.Add(ui.NameFromID(h.From), withPort(h.Host, h.Port), placeText(h.FoundIn, h.Shared))
+	}
+
+	unresolved = ui.NewTable("WORKLOAD", "UNRESOLVED ADDRESS", "FOUND IN")
+	for _, u := range a.Unresolved {
+		unresolved.Add(ui.NameFromID(u.From), withPort(u.Host, u.Port), placeText(u.FoundIn, u.Shared))
+	}
+	return external, unresolved
+}
+
+func withPort(host string, port int) string {
+	if port == 0 {
+		return host
+	}
+	return net.JoinHostPort(host, strconv.Itoa(port))
+}
+
+func placeText(foundIn string, shared arm.SharedSettings) string {
+	if shared.IsZero() {
+		return foundIn
+	}
+	return foundIn + " (shared settings)"
+}
+
+// gapsText says what an unresolved address is, and where the server has not looked for addresses.
+func (a addresses) gapsText() (text string) {
+	if len(a.Unresolved) > 0 {
+		text = "\nAn unresolved address leads to nothing that you may read. Its target may be another team's, not adopted, or missing.\n"
+	}
+
+	var off []string
+	for _, id := range a.FindingOff {
+		off = append(off, ui.NameFromID(id))
+	}
+	if len(off) > 0 {
+		text += "\nThe annotation " + radapp.AnnotationFindConnections + " turns found connections off for " + someNames(off) + ".\n"
+	}
+	return text + bullets("The list of found connections and external hosts is incomplete", a.Incomplete) +
 		bullets("Addresses may be missing", a.UnreadEntryPoints)
 }

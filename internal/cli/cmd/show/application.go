@@ -111,7 +111,7 @@ func (s summary) overviewFields() []string {
 		return []string{"Address", strings.Join(s.addressLines(), "\n")}
 	}
 
-	noDatabase := "none"
+	noDatabase := "none is known"
 	if s.lacksDatabases {
 		noDatabase = "unknown"
 	}

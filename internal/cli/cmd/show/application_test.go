@@ -30,12 +30,12 @@ func TestApplicationIsSummedUpByItsAddressesVersionsAndDatabases(t *testing.T) {
 	}{
 		"one version": {
 			members: []arm.MemberHealth{api, deployment("worker", "worker:2"), job},
-			want:    "Address: none: no Ingress, route or load balancer leads to it Version: 2 Databases: none",
+			want:    "Address: none: no Ingress, route or load balancer leads to it Version: 2 Databases: none is known",
 		},
 		"a rollout behind a shared host": {
 			members:   []arm.MemberHealth{api, web},
 			addresses: addresses{EntryPoints: map[string][]arm.EntryPoint{web.ID: site, api.ID: site}},
-			want:      "Address: https://shop.example (Ingress site, to api, web) Version: 2 (api) 1.0 -> 1.1 (web) Databases: none",
+			want:      "Address: https://shop.example (Ingress site, to api, web) Version: 2 (api) 1.0 -> 1.1 (web) Databases: none is known",
 		},
 		"many versions": {
 			members: []arm.MemberHealth{
@@ -43,7 +43,7 @@ func TestApplicationIsSummedUpByItsAddressesVersionsAndDatabases(t *testing.T) {
 			},
 			addresses: addresses{EntryPoints: map[string][]arm.EntryPoint{web.ID: {{Kind: "Service", Name: "public"}}}},
 			want: "Address: not known (Service public, to web) Version: 1.0 -> 1.1 (web) latest (a) @1234567 (b) and 2 more; see -o wide " +
-				"Databases: none",
+				"Databases: none is known",
 		},
 		"adopted databases with and without a Recipe": {
 			members:   []arm.MemberHealth{api, stopped, deployment("pg", "postgres:17")},
@@ -54,7 +54,7 @@ func TestApplicationIsSummedUpByItsAddressesVersionsAndDatabases(t *testing.T) {
 		},
 		"no Gateway API": {
 			addresses: addresses{WithoutGatewayAPI: true},
-			want:      "Address: none: no Ingress or load balancer leads to it, and the Gateway API is not installed Databases: none",
+			want:      "Address: none: no Ingress or load balancer leads to it, and the Gateway API is not installed Databases: none is known",
 		},
 	} {
 		s := summary{HealthReport: arm.HealthReport{Members: c.members}, Databases: c.databases, addresses: c.addresses, isOverview: true}

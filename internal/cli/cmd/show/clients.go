@@ -18,8 +18,12 @@ import (
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
-// partialNote tells a user with a team's view why a list of clients may be short.
-const partialNote = "other teams may have further clients, which the role GraphReader shows"
+// These notes say why a list of clients may be short for a user with a team's view, why it may be for anyone, and why it may be long.
+const (
+	partialNote = "other teams may have further clients, which the role GraphReader shows"
+	unseenNote  = "Radial sees no address in a Secret, an image or a workload that is not adopted"
+	sharedNote  = "they have its address only from settings that many workloads share"
+)
 
 // addClients adds the team and the clients of a resource.
 func (s *summary) addClients(ctx context.Context, api *client.Client, id core.ID) {
@@ -39,6 +43,7 @@ func (s *summary) addClients(ctx context.Context, api *client.Client, id core.ID
 func (s *summary) setClients(r arm.ResourceClients, list arm.ClientList) {
 	s.Team, s.knowsTeam = r.Team, true
 	s.Clients, s.PartialClients = r.Clients, list.Partial
+	s.knowsClients = !core.IsEnvironment(r.Type)
 	for _, skipped := range list.Skipped {
 		if !slices.Contains(s.Skipped, skipped) {
 			s.Skipped = append(s.Skipped, skipped)
@@ -129,14 +134,17 @@ func ownerOf(r arm.ResourceOutline) *arm.Owner {
 	return &arm.Owner{Cluster: r.Cluster, Namespace: r.Namespace, Kind: path.Dir(r.Owner), Name: path.Base(r.Owner)}
 }
 
-// clientFields returns the labels and the values that list the direct and the indirect clients.
+// clientFields returns the labels and the values that list the direct, the indirect and the possible clients.
 func (s summary) clientFields() []string {
-	var direct, indirect []string
+	var direct, indirect, possible []string
 	for _, c := range s.Clients {
-		if c.Through == "" {
-			direct = append(direct, clientText(c))
-		} else {
+		switch {
+		case !c.Shared.IsZero():
+			possible = append(possible, clientText(c))
+		case c.Through != "":
 			indirect = append(indirect, clientText(c))
+		default:
+			direct = append(direct, clientText(c))
 		}
 	}
 
@@ -151,14 +159,22 @@ func (s summary) clientFields() []string {
 		}
 	}
 
-	// A database that only has the annotation is a workload like any other, and all its clients may be those of other teams.
-	if len(direct) == 0 && (s.Database != nil || s.PartialClients) {
+	// A database that only has the annotation is a workload like any other, so every subject says that none is known.
+	if len(direct) == 0 && (s.Database != nil || s.knowsClients) {
 		direct = []string{"none is known"}
+		if !s.PartialClients {
+			direct = append(direct, "("+unseenNote+")")
+		}
 	}
 	if s.PartialClients {
 		direct = append(direct, "("+partialNote+")")
 	}
-	return []string{"Clients", strings.Join(direct, "\n"), "Indirect clients", strings.Join(indirect, "\n")}
+	if len(possible) > 0 {
+		possible = append(possible, "("+sharedNote+")")
+	}
+	return []string{
+		"Clients", strings.Join(direct, "\n"), "Indirect clients", strings.Join(indirect, "\n"), "Possible clients", strings.Join(possible, "\n"),
+	}
 }
 
 func clientText(c arm.Client) string {
@@ -168,6 +184,9 @@ func clientText(c arm.Client) string {
 	}
 	if c.Through != "" {
 		parts = append(parts, "through "+ui.NameFromID(c.Through))
+	}
+	if c.Shared.Name != "" {
+		parts = append(parts, "by "+c.Shared.Name)
 	}
 	return strings.Join(append(parts, c.Health), ", ")
 }

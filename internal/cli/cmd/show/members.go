@@ -72,7 +72,8 @@ func (r *memberRow) joinServer(server arm.MemberHealth) {
 	r.kind = ui.DatabaseKind(r.Name, ui.KindOf(server.Type, server.Owner), server.Name)
 }
 
-// contentFields returns the labels and the values that count the workloads of an application, and name its external hosts.
+// contentFields returns the labels and the values that count the workloads of an application, and name its external hosts and
+// unresolved addresses.
 func (s summary) contentFields() []string {
 	if !s.isOverview {
 		return nil
@@ -86,7 +87,7 @@ func (s summary) contentFields() []string {
 			counts["container"]++
 		}
 	}
-	var workloads, hosts []string
+	var workloads, hosts, unresolved []string
 	byCount := func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) }
 	for _, kind := range slices.SortedFunc(maps.Keys(counts), byCount) {
 		workloads = append(workloads, ui.Pluralize(counts[kind], kind))
@@ -95,14 +96,22 @@ func (s summary) contentFields() []string {
 	for _, h := range s.ExternalHosts {
 		hosts = append(hosts, h.Host)
 	}
+	for _, u := range s.Unresolved {
+		unresolved = append(unresolved, withPort(u.Host, u.Port))
+	}
 	slices.Sort(hosts)
-	return []string{"Workloads", strings.Join(workloads, ", "), "External hosts", someNames(slices.Compact(hosts))}
+	slices.Sort(unresolved)
+	return []string{
+		"Workloads", strings.Join(workloads, ", "), "External hosts", someNames(slices.Compact(hosts)),
+		"Unresolved", someNames(slices.Compact(unresolved)),
+	}
 }
 
-// tablesText returns the tables of members, pods, found connections and external hosts. A brief text says what it leaves out.
+// tablesText returns the tables of members, pods, found connections and addresses. A brief text says what it leaves out.
 func (s summary) tablesText(brief bool) (text string) {
 	members, pods := s.membersTable(), s.podsTable()
-	edges, hosts := s.addressTables()
+	edges, shared := s.edgeTables()
+	hosts, unresolved := s.hostTables()
 
 	var omitted []string
 	omit := func(t *ui.Table, noun string, which func(row []string) bool) {
@@ -120,11 +129,14 @@ func (s summary) tablesText(brief bool) (text string) {
 		omit(&pods, "healthy pod", isHealthy)
 	}
 	if brief {
-		omit(&edges, "found connection", func([]string) bool { return true })
-		omit(&hosts, "external connection", func([]string) bool { return true })
+		all := func([]string) bool { return true }
+		omit(&edges, "found connection", all)
+		omit(&shared, "possible connection", all)
+		omit(&hosts, "external connection", all)
+		omit(&unresolved, "unresolved connection", all)
 	}
 
-	for _, t := range []ui.Table{members, pods, edges, hosts} {
+	for _, t := range []ui.Table{members, pods, edges, shared, hosts, unresolved} {
 		if len(t.Rows) > 0 {
 			text += "\n" + t.String()
 		}

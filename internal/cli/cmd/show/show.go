@@ -35,7 +35,7 @@ type summary struct {
 	Environment string `json:"environment,omitempty"`
 	Owner       string `json:"owner,omitempty"`
 	Team        string `json:"team,omitempty"`
-	// Clients are the direct and the indirect ones. PartialClients is as Partial in [arm.ClientList].
+	// Clients are the direct, the indirect and the possible ones. PartialClients is as Partial in [arm.ClientList].
 	Clients        []arm.Client `json:"clients,omitempty"`
 	PartialClients bool         `json:"partialClients,omitempty"`
 	// Pending and Skipped are as in [arm.HealthList] and [arm.ObjectList].
@@ -57,6 +57,8 @@ type summary struct {
 	isOverview, lacksDatabases bool
 	// knowsTeam is true if an empty Team means that there is none.
 	knowsTeam bool
+	// knowsClients is true if the server has searched for the clients of a subject that can have some.
+	knowsClients bool
 	// object is the workload or the Recipe that the resource represents, or zero.
 	object arm.Owner
 	// server is the health of the workload that runs an adopted database, or zero.
@@ -81,8 +83,9 @@ cluster of --kubeconfig and --kube-context.
 ` + subject.Help + "\n\n" + subject.GuessHelp + `
 
 For an adopted workload, it lists the connections that Radial has found in its addresses, and the
-external hosts if you may read the workload's YAML. For an application, it sums those up, and of more
-than ten members or pods it lists only those that are not ready. -o wide lists everything.
+external hosts and unresolved addresses if you may read the workload's YAML. For an application, it sums
+those up, and of more than ten members or pods it lists only those that are not ready. -o wide lists
+everything.
 
 An object without a resource is Ready or NotReady, as radial why finds it. The exit code does not
 depend on the health. radial resource show prints the properties of a resource.`,
