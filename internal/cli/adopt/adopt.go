@@ -5,7 +5,8 @@
 // addresses, but a proposal only refers to them by the Secret's name and key.
 //
 // Package address finds the addresses. A note says so if a file leaves open which address a database belongs to. A Service that
-// selects the workload itself is not a connection. One between workloads gets an annotation only if the server cannot find it.
+// selects the workload itself is not a connection. One between workloads gets an annotation only if the server cannot find it. An
+// address from settings that many workloads share gets a Recipe but no annotation, which would make it count for their health.
 //
 // A new Recipe gets a type of Radius.* where one fits. A database or a user that was not found is the empty string, so that a connection
 // does not pass the type's default. Where a template may render several workloads, the annotations are conditional on the name.
@@ -106,6 +107,8 @@ func (w Workload) References() []Object {
 func (w Workload) Release() string { return w.Annotations[annotationRelease] }
 
 func (w Workload) adopted() bool { return workload.ParseIntent(w.Annotations).Adopted }
+
+func (w Workload) findingOff() bool { return workload.FindingOff(w.Annotations) }
 
 // skipReason explains why a workload is not adopted. It is empty if the workload can be adopted.
 func (w Workload) skipReason() string {
@@ -211,9 +214,14 @@ type Adoption struct {
 	// defaultEnvironment is the one that the namespace supplies.
 	defaultEnvironment string
 	dependencies       []dependency
-	// foundServices are the Services to which the server finds an edge by itself.
+	holder             *address.Holder
+	// ignoresSettings is true for a server that has addresses from the settings of workloads of another technology.
+	ignoresSettings bool
+	// foundServices are the Services to which the server finds an edge of the workload's own.
 	foundServices []*corev1.Service
-	// represented names the Recipes that stand for one of the dependencies.
+	// ownHosts has those of ExternalHosts that are not only in shared settings.
+	ownHosts map[string]bool
+	// represented names the Recipes that stand for one of the workload's own addresses.
 	represented []string
 }
 
@@ -225,6 +233,9 @@ type Connection struct {
 	Reason    string `json:"reason"`
 	// Found means that the server finds the connection by itself, so that it gets no annotation.
 	Found bool `json:"found,omitempty"`
+	// Shared means that the workload only may use the target, whose address is in settings that many workloads share. It then gets no
+	// annotation either.
+	Shared bool `json:"shared,omitempty"`
 }
 
 // Propose returns the proposal for a namespace. It only adds: existing annotations and the specs of Recipes are never changed.
@@ -241,7 +252,9 @@ func Propose(ns Namespace, o Options) *Proposal {
 			owners[newAdoption(ns, w, o).resource()] = w.object()
 		}
 	}
+
 	var dependencies []dependency
+	holders := ns.holders(o)
 	for _, w := range ns.Workloads {
 		if !o.Selects(w) {
 			continue
@@ -254,7 +267,7 @@ func Propose(ns Namespace, o Options) *Proposal {
 			p.note("%s is skipped because %s", a.Object, reason)
 			continue
 		}
-		owners[a.resource()] = a.Object
+		owners[a.resource()], a.holder = a.Object, holders[a.Object]
 		p.Workloads = append(p.Workloads, a)
 		dependencies = append(dependencies, p.discover(ns, a)...)
 	}
@@ -291,7 +304,7 @@ func (p *Proposal) unusedServices(ns Namespace, o Options) []string {
 func newAdoption(ns Namespace, w Workload, o Options) *Adoption {
 	a := &Adoption{
 		Object: w.object(), Connections: []Connection{}, Annotations: map[string]string{}, Missing: map[string]string{}, workload: w,
-		defaultEnvironment: cmp.Or(ns.PinnedEnvironment, defaultEnvironment),
+		defaultEnvironment: cmp.Or(ns.PinnedEnvironment, defaultEnvironment), ownHosts: map[string]bool{},
 	}
 	a.Application, a.Reason = chooseApplication(ns, w, o)
 	enabled, application, environment := "true", a.Application, o.Environment
@@ -347,13 +360,21 @@ func (a *Adoption) annotate(key, value string) {
 	}
 }
 
-// connect proposes a connection, and an annotation for it unless the server finds it, or the workload has one under any name.
+// connect proposes a connection, and an annotation for it unless the server finds it, it is shared, or the workload has one under any
+// name. It proposes nothing for a workload whose finding is off.
 func (a *Adoption) connect(to Connection) {
-	if slices.ContainsFunc(a.Connections, func(c Connection) bool { return c.Object == to.Object && c.Namespace == to.Namespace }) {
+	i := slices.IndexFunc(a.Connections, func(c Connection) bool { return c.Object == to.Object && c.Namespace == to.Namespace })
+	switch {
+	case a.workload.findingOff():
+		return
+	case i < 0:
+		a.Connections = append(a.Connections, to)
+	case a.Connections[i].Shared && !to.Shared:
+		a.Connections[i] = to
+	default:
 		return
 	}
-	a.Connections = append(a.Connections, to)
-	if to.Found {
+	if to.Found || to.Shared {
 		return
 	}
 

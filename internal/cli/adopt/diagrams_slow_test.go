@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
@@ -21,7 +23,7 @@ func manifestsBelow(t *testing.T, root string) (all []byte) {
 		if err != nil {
 			return err
 		}
-		if filepath.Ext(name) != ".yaml" {
+		if filepath.Ext(name) != ".yaml" && filepath.Ext(name) != ".yml" {
 			return nil
 		}
 		text, err := os.ReadFile(name)
@@ -32,6 +34,18 @@ func manifestsBelow(t *testing.T, root string) (all []byte) {
 		t.Fatal(err)
 	}
 	return all
+}
+
+// helmTemplate returns the manifests of a chart as a release in a namespace.
+func helmTemplate(t *testing.T, release, namespace, chart string, flags ...string) []byte {
+	args := append([]string{"template", release, chart, "-n", namespace}, flags...)
+	helm := exec.CommandContext(t.Context(), proctest.Program(t, "helm"), args...)
+	helm.Stderr = t.Output()
+	out, err := helm.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
 }
 
 // renderRetailStore renders the store with its databases. The chart's own values set the address of orders under a key that its checkout
@@ -48,14 +62,8 @@ func renderRetailStore(t *testing.T, checkout string) []byte {
 		}
 	}
 
-	helm := exec.CommandContext(t.Context(), proctest.Program(t, "helm"), "template", "r", chart, "-n", "demo",
+	return helmTemplate(t, "r", "demo", chart,
 		"-f", filepath.Join(chart, "values-stateful.yaml"), "--set", "checkout.app.endpoints.orders=http://orders:80")
-	helm.Stderr = t.Output()
-	out, err := helm.Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out
 }
 
 // publicClusters returns the namespaces of each application, from the checkouts in a folder.
@@ -85,24 +93,46 @@ func publicClusters(t *testing.T, dir string) map[string]map[string]Namespace {
 	return clusters
 }
 
-// foundEdges returns the edges that the server finds, as "user>server".
-func foundEdges(cluster map[string]Namespace) (all []string) {
+// foundEdges returns the edges that the server finds if each namespace is one application, as "user>server". shared has those that are
+// not also a workload's own.
+func foundEdges(cluster map[string]Namespace) (own, shared []string) {
 	for _, ns := range cluster {
+		ns.Data = maps.Clone(ns.Data)
+		maps.DeleteFunc(ns.Data, func(o Object, _ map[string]string) bool { return o.Kind == kindSecret })
+		holders := ns.holders(Options{ByNamespace: true})
+
 		for _, w := range ns.Workloads {
-			for _, route := range ns.routes(w) {
-				target := route.Target()
-				if target == nil || (target.Namespace == ns.Name && w.isSelectedBy(target)) {
-					continue
-				}
-				for _, server := range cluster[target.Namespace].Workloads {
-					if server.isSelectedBy(target) {
-						all = append(all, w.Name+">"+server.Name)
-					}
+			if w.skipReason() != "" {
+				continue
+			}
+			for c, route := range ns.routes(w) {
+				switch sharing := holders[w.object()].SharingOf(c); {
+				case sharing.IsOwn():
+					own = append(own, edgesOf(cluster, w, route.Target())...)
+				case !sharing.Ignored:
+					shared = append(shared, edgesOf(cluster, w, route.Target())...)
 				}
 			}
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(all)))
+
+	slices.Sort(own)
+	slices.Sort(shared)
+	own = slices.Compact(own)
+	return own, without(slices.Compact(shared), own)
+}
+
+// edgesOf returns the edges from a workload to those behind a Service, which may be nil.
+func edgesOf(cluster map[string]Namespace, w Workload, target *corev1.Service) (all []string) {
+	if target == nil || (target.Namespace == w.Namespace && w.isSelectedBy(target)) {
+		return nil
+	}
+	for _, server := range cluster[target.Namespace].Workloads {
+		if server.isSelectedBy(target) {
+			all = append(all, w.Name+">"+server.Name)
+		}
+	}
+	return all
 }
 
 func without(all, others []string) []string {
@@ -114,13 +144,21 @@ func TestFoundEdgesOfPublicApplicationsMatchTheirDiagrams(t *testing.T) {
 	if dir == "" {
 		t.Skip("APPLICATIONS_CHECKOUT does not name a directory with checkouts; see docs/development/comparisons.md")
 	}
+
+	t.Run("six with settings for each workload", func(t *testing.T) { compareDiagrams(t, dir) })
+	t.Run("ten of which half share their settings", func(t *testing.T) { compareArchitectures(t, dir) })
+}
+
+// compareDiagrams counts only the workloads' own edges.
+func compareDiagrams(t *testing.T, dir string) {
 	diagrams := labelsIn(t, "diagrams.yaml")
 	inManifests, unused := labelsIn(t, "connections.yaml"), labelsIn(t, "unused.yaml")
 
 	clusters := publicClusters(t, dir)
 	var drawnInAll, missedInAll, furtherInAll, wrongInAll int
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
-		got, drawn := foundEdges(clusters[name]), diagrams[name]
+		got, _ := foundEdges(clusters[name])
+		drawn := diagrams[name]
 		missed, further := without(drawn, got), without(got, drawn)
 		wrong := without(further, slices.Concat(inManifests[name], unused[name]))
 		t.Logf("%s: %d drawn, %d found, %d missed; %d further, of which %d are wrong and %d known to be unused",

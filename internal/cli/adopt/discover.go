@@ -3,11 +3,14 @@ package adopt
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/address"
 )
 
@@ -16,6 +19,14 @@ type dependency struct {
 	*address.Reference
 	destination
 	user *Adoption
+	// shared is true if the address is in settings that many workloads share.
+	shared bool
+}
+
+// connect connects the user to the Recipe or the workload that the address leads to.
+func (d dependency) connect(to Connection) {
+	to.Shared = d.shared
+	d.user.connect(to)
 }
 
 func (d dependency) reason() string {
@@ -31,9 +42,13 @@ func (d dependency) reason() string {
 // discover connects a workload to other workloads and to the Recipes whose outputs it uses. It returns the
 // dependencies that need a Recipe.
 func (p *Proposal) discover(ns Namespace, a *Adoption) (found []dependency) {
-	a.noteRoutes(ns)
+	if a.workload.findingOff() {
+		p.note("%s gets no connections, because its annotation %s is false", a.Object, radapp.AnnotationFindConnections)
+	} else {
+		a.noteRoutes(ns)
+	}
 
-	seen := map[*corev1.Service]bool{}
+	seen, seenAsOwn := map[*corev1.Service]bool{}, map[*corev1.Service]bool{}
 	provided := func(s address.Setting) bool {
 		name := ns.recipeThatWrites(s)
 		if name != "" {
@@ -43,12 +58,18 @@ func (p *Proposal) discover(ns Namespace, a *Adoption) (found []dependency) {
 	}
 	for r := range address.Find(a.workload.settings().Settings(ns.read), provided) {
 		d, ok := ns.examine(a, r)
+		if !ok {
+			continue
+		}
+
 		// An address inside a text, such as a wait for the server, is skipped if it repeats a Service and names no database.
-		if !ok || (r.Setting.Embedded && d.Service != nil && seen[d.Service] && d.DatabaseName() == "") {
+		isRepeated := seenAsOwn[d.Service] || (d.shared && seen[d.Service])
+		if r.Setting.Embedded && d.Service != nil && isRepeated && d.DatabaseName() == "" {
 			continue
 		}
 
 		seen[d.Service] = true
+		seenAsOwn[d.Service] = seenAsOwn[d.Service] || !d.shared
 		a.dependencies = append(a.dependencies, d)
 		if p.place(ns, d) {
 			found = append(found, d)
@@ -59,12 +80,16 @@ func (p *Proposal) discover(ns Namespace, a *Adoption) (found []dependency) {
 
 // noteRoutes records what the server finds without an annotation.
 func (a *Adoption) noteRoutes(ns Namespace) {
-	for _, r := range ns.routes(a.workload) {
-		if target := r.Target(); target != nil {
+	for c, r := range ns.routes(a.workload) {
+		sharing := a.holder.SharingOf(c)
+		a.ignoresSettings = a.ignoresSettings || sharing.Ignored
+		if target := r.Target(); target != nil && sharing.IsOwn() {
 			a.foundServices = append(a.foundServices, target)
 		}
-		if r.ExternalHost != "" && !ns.mayBeElsewhere(r.ExternalHost) {
-			a.ExternalHosts = append(a.ExternalHosts, withPort(r.ExternalHost, r.Port))
+		if r.ExternalHost != "" && !sharing.Ignored && !ns.mayBeElsewhere(r.ExternalHost) {
+			host := withPort(r.ExternalHost, r.Port)
+			a.ExternalHosts = append(a.ExternalHosts, host)
+			a.ownHosts[host] = a.ownHosts[host] || sharing.IsOwn()
 		}
 	}
 	slices.Sort(a.ExternalHosts)
@@ -76,7 +101,7 @@ func withPort(host string, port int) string {
 	if port == 0 {
 		return host
 	}
-	return fmt.Sprintf("%s:%d", host, port)
+	return net.JoinHostPort(host, strconv.Itoa(port))
 }
 
 // place connects the user of a dependency, or reports that the dependency needs a Recipe.
@@ -90,7 +115,7 @@ func (p *Proposal) place(ns Namespace, d dependency) (needsRecipe bool) {
 	p.markUsed(d.Service, d.backends)
 	switch recipe := d.recipe(); {
 	case recipe != nil:
-		a.connect(Connection{Object: recipeObject(recipe.Name), Reason: d.reason() + ", which the Recipe created"})
+		d.connect(Connection{Object: recipeObject(recipe.Name), Reason: d.reason() + ", which the Recipe created"})
 	case ns.mayBeElsewhere(d.unresolvedHost()):
 		p.note("%s: %s seems to name a Service of another namespace, which does not exist or which you may not list", a.Object, s.Place)
 	case d.Technology != nil && (d.Host != "" || s.Secret()):
@@ -133,8 +158,9 @@ func (p *Proposal) placeElsewhere(ns Namespace, d dependency) {
 
 	a, isFound := d.user, slices.Contains(d.user.foundServices, d.target)
 	switch recipe := d.recipe(); {
-	case recipe != nil && (isFound || allows(recipe, ns.Name)):
-		a.connect(Connection{recipeObject(recipe.Name), d.home.Name, d.reason() + ", which the Recipe created", isFound})
+	case recipe != nil && (isFound || d.shared || allows(recipe, ns.Name)):
+		reason := d.reason() + ", which the Recipe created"
+		d.connect(Connection{Object: recipeObject(recipe.Name), Namespace: d.home.Name, Reason: reason, Found: isFound})
 	case recipe != nil:
 		p.note("%s: %s, whose Recipe %s does not allow this namespace, so the graph lacks that connection", a.Object, d.reason(), recipe.Name)
 	case len(d.backends) > 0:
@@ -155,19 +181,21 @@ func (d dependency) connectBackends(namespace string) {
 		isFound := slices.ContainsFunc(d.user.foundServices, func(s *corev1.Service) bool {
 			return s.Namespace == d.target.Namespace && w.isSelectedBy(s)
 		})
-		d.user.connect(Connection{w.object(), namespace, d.reason(), isFound})
+		d.connect(Connection{Object: w.object(), Namespace: namespace, Reason: d.reason(), Found: isFound})
 	}
 }
 
-// examine reports whether a reference may be the address of something other than the workload itself.
+// examine reports whether a reference may be the address of something other than the workload itself, and is not one that a database
+// has from the settings of other workloads.
 func (ns Namespace) examine(a *Adoption, r address.Reference) (dependency, bool) {
 	to := ns.resolve(r.Host)
-	plausible := r.MayBeServer(len(ns.Services) > 0)
+	candidate, plausible := r.Candidate(), r.MayBeServer(len(ns.Services) > 0)
 	if to.service != nil {
-		plausible = r.Candidate().Means(to.service)
+		plausible = candidate.Means(to.service)
 	}
+	sharing := a.holder.SharingOf(candidate)
 	isSelf := to.home.Name == ns.Name && slices.ContainsFunc(to.backends, func(w Workload) bool { return w.object() == a.Object })
-	if !plausible || isSelf {
+	if !plausible || isSelf || sharing.Ignored {
 		return dependency{}, false
 	}
 
@@ -176,7 +204,7 @@ func (ns Namespace) examine(a *Adoption, r address.Reference) (dependency, bool)
 		servers = append(servers, address.Backend{Object: w.object(), Image: w.Template.Spec.Containers[0].Image})
 	}
 	r.Complete(to.service, servers)
-	return dependency{Reference: &r, destination: to, user: a}, true
+	return dependency{Reference: &r, destination: to, user: a, shared: !sharing.IsOwn()}, true
 }
 
 // recipeThatWrites returns the name of the Recipe that writes a setting's value into its Secret, if any.

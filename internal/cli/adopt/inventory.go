@@ -48,6 +48,8 @@ type Client struct {
 	Namespace string `json:"namespace"`
 	// Database is the one that the workload uses on the server, if that is known and no secret.
 	Database string `json:"database,omitempty"`
+	// Shared is as in a [Connection].
+	Shared bool `json:"shared,omitempty"`
 }
 
 // TakeInventory returns the inventory of the namespaces for which there are proposals.
@@ -62,7 +64,7 @@ func TakeInventory(proposals []*Proposal) Inventory {
 		for _, a := range p.Workloads {
 			a.addAsClient(p.source, databases)
 			for _, host := range a.ExternalHosts {
-				hosts[host] = append(hosts[host], Client{Object: a.Object, Namespace: p.Namespace})
+				hosts[host] = append(hosts[host], Client{Object: a.Object, Namespace: p.Namespace, Shared: !a.ownHosts[host]})
 			}
 		}
 	}
@@ -80,8 +82,24 @@ func TakeInventory(proposals []*Proposal) Inventory {
 	return inventory
 }
 
-// distinct sorts clients, and drops one without a database if the same workload also names one.
-func distinct(clients []Client) []Client {
+// distinct sorts clients, and drops one without a database if the same workload also names one. Those of shared settings come last, and
+// only if the workload has no address of its own.
+func distinct(all []Client) []Client {
+	own, shared := []Client{}, []Client{}
+	for _, c := range all {
+		isOwn := func(other Client) bool {
+			return !other.Shared && other.Namespace == c.Namespace && other.Object == c.Object
+		}
+		if !c.Shared {
+			own = append(own, c)
+		} else if !slices.ContainsFunc(all, isOwn) {
+			shared = append(shared, c)
+		}
+	}
+	return append(compact(own), compact(shared)...)
+}
+
+func compact(clients []Client) []Client {
 	slices.SortFunc(clients, func(a, b Client) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind),
 			cmp.Compare(b.Database, a.Database))
@@ -114,15 +132,25 @@ func (ns Namespace) servers() (all []Server) {
 
 // addAsClient adds the workload to the clients of the servers that its addresses and its Recipes lead to.
 func (a *Adoption) addAsClient(ns Namespace, databases map[Server][]Client) {
+	intent := workload.ParseIntent(a.workload.Annotations)
 	for _, d := range a.dependencies {
-		if s, ok := d.publicServer(ns); ok {
-			databases[s] = append(databases[s], Client{a.Object, ns.Name, d.publicDatabase()})
+		s, ok := d.publicServer(ns)
+		if !ok {
+			continue
+		}
+		if !a.workload.findingOff() {
+			databases[s] = append(databases[s], Client{a.Object, ns.Name, d.publicDatabase(), d.shared})
+		} else if databases[s] == nil {
+			databases[s] = []Client{}
 		}
 	}
 
-	references := workload.ParseIntent(a.workload.Annotations).Connections
+	references := intent.Connections
+	if a.workload.findingOff() {
+		references = append(references, intent.Uses...)
+	}
 	for _, c := range a.Connections {
-		if c.Kind == kindRecipe {
+		if c.Kind == kindRecipe && !c.Shared {
 			references = append(references, workload.Connection{Recipe: c.target()})
 		}
 	}

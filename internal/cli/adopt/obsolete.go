@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -69,18 +71,35 @@ func (ns Namespace) hasDataOf(w Workload) bool {
 func (p *Proposal) isObsolete(ns Namespace, r radapp.Recipe) bool {
 	isProposal := r.Annotations[annotationOrigin] != "" && hasValues(r.Spec) && r.DeletionTimestamp == nil
 	servesOthers := r.Spec.SecretName != "" || len(r.Spec.AllowedNamespaces) > 0 || ns.awaitsRecipe(r.Name)
-	return isProposal && !servesOthers && !p.hasRecipe(r.Name)
+	return isProposal && !servesOthers && !p.hasRecipe(r.Name) && !ns.declaresUseOf(r.Name)
 }
+
+// declaresUseOf reports whether a workload whose finding is off uses a Recipe.
+func (ns Namespace) declaresUseOf(recipe string) bool {
+	isUse := func(c workload.Connection) bool {
+		return c.Key(ns.Name) == types.NamespacedName{Namespace: ns.Name, Name: recipe}
+	}
+	return slices.ContainsFunc(ns.Workloads, func(w Workload) bool {
+		return w.findingOff() && slices.ContainsFunc(workload.ParseIntent(w.Annotations).Uses, isUse)
+	})
+}
+
+// keepAdvice follows the reason for an annotation that may state the truth.
+const keepAdvice = "If the workload does use the target, keep the annotation and set " + radapp.AnnotationFindConnections + " to false"
 
 // obsoleteBecause returns why an annotation of the workload would no longer be proposed, or "".
 func (a *Adoption) obsoleteBecause(ns Namespace, key string) string {
-	if !strings.HasPrefix(key, radapp.AnnotationUses) || ns.Incomplete || !ns.hasDataOf(a.workload) {
+	if !strings.HasPrefix(key, radapp.AnnotationUses) || a.workload.findingOff() || ns.Incomplete || !ns.hasDataOf(a.workload) {
 		return ""
 	}
 
 	value := strings.TrimSpace(a.workload.Annotations[key])
 	i := slices.IndexFunc(a.Connections, func(c Connection) bool { return c.isNamedBy(value, ns.Name) })
 	switch {
+	case i >= 0 && a.Connections[i].Shared:
+		return "only settings that many workloads share have that address. " + keepAdvice
+	case i < 0 && a.ignoresSettings:
+		return "none of this server's own addresses leads to that target. " + keepAdvice
 	case i >= 0 && a.Connections[i].Found && a.Connections[i].Kind != kindRecipe:
 		return "Radial finds this connection by itself, and needs the annotation only to let the target's health count"
 	case i >= 0, ns.NeighborsUnknown && strings.Contains(value, "/"):

@@ -62,8 +62,10 @@ func (p *Proposal) addRecipes(ns Namespace, all []dependency) {
 			p.Recipes = append(p.Recipes, r)
 		}
 		for _, d := range group {
-			d.user.connect(Connection{Object: recipeObject(r.Name), Reason: d.reason()})
-			d.user.represented = append(d.user.represented, r.Name)
+			d.connect(Connection{Object: recipeObject(r.Name), Reason: d.reason()})
+			if !d.shared && !d.user.workload.findingOff() {
+				d.user.represented = append(d.user.represented, r.Name)
+			}
 		}
 	}
 }
@@ -114,9 +116,13 @@ func (p *Proposal) recipeFor(ns Namespace, group []dependency) *Recipe {
 			spec.Application = a.Annotations[radapp.AnnotationApplication]
 		}
 	}
+	verb := "uses"
+	if d.shared {
+		verb = "may use"
+	}
 	r := &Recipe{
 		Spec: spec, proposed: spec, origin: d.origin(ns.Name), release: d.user.workload.Release(),
-		Reason: fmt.Sprintf("%s uses %s, recognized by %s", d.user.Object, d.Technology.Title, d.Evidence), servers: map[string]string{},
+		Reason: fmt.Sprintf("%s %s %s, recognized by %s", d.user.Object, verb, d.Technology.Title, d.Evidence), servers: map[string]string{},
 	}
 	for _, w := range d.backends {
 		name := freeName(w.Name, func(name string) bool { return r.servers[radapp.AnnotationUses+name] != "" })

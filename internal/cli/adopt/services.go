@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -100,18 +101,21 @@ func (ns Namespace) mayBeElsewhere(host string) bool {
 	return isNamespace || (ns.NeighborsUnknown && !slices.Contains(topLevelDomains, labels[1]))
 }
 
-// routes returns the routes that the server finds by itself, which reads no Secret.
-func (ns Namespace) routes(w Workload) (all []address.Route) {
+// routes yields the addresses that the server finds by itself, which reads no Secret, with their routes.
+func (ns Namespace) routes(w Workload) iter.Seq2[address.Candidate, address.Route] {
 	public := func(o Object) (map[string]string, bool) {
 		if o.Kind == kindSecret {
 			return nil, false
 		}
 		return ns.read(o)
 	}
-	for c := range w.settings().Candidates(public) {
-		all = append(all, address.Resolve(ns, ns.Name, c))
+	return func(yield func(address.Candidate, address.Route) bool) {
+		for c := range w.settings().Candidates(public) {
+			if !yield(c, address.Resolve(ns, ns.Name, c)) {
+				return
+			}
+		}
 	}
-	return all
 }
 
 func (ns Namespace) read(o Object) (map[string]string, bool) {

@@ -247,8 +247,17 @@ func proposalText(p *adopt.Proposal) string {
 	var b strings.Builder
 	for _, a := range p.Workloads {
 		fmt.Fprintf(&b, "%s\n  in application %s: %s\n", a.Object, a.Application, a.Reason)
+		var shared []string
 		for _, c := range a.Connections {
-			fmt.Fprintf(&b, "  uses %s %s: %s\n", c.Kind, path.Join(c.Namespace, c.Name), c.Reason)
+			if c.Shared {
+				shared = append(shared, path.Join(c.Namespace, c.Name))
+			} else {
+				fmt.Fprintf(&b, "  uses %s %s: %s\n", c.Kind, path.Join(c.Namespace, c.Name), c.Reason)
+			}
+		}
+		if len(shared) > 0 {
+			slices.Sort(shared)
+			fmt.Fprintf(&b, "  may use what its shared settings name, which gets no annotation: %s\n", strings.Join(slices.Compact(shared), ", "))
 		}
 		for _, host := range a.ExternalHosts {
 			fmt.Fprintf(&b, "  uses the external host %s\n", host)

@@ -196,6 +196,9 @@ func addClients(table *ui.Table, clients []adopt.Client, cells ...string) {
 		if c.Database != "" {
 			text += " (database " + c.Database + ")"
 		}
+		if c.Shared {
+			text += ", perhaps: shared settings"
+		}
 		table.Add(append(cells, text)...)
 		cells = make([]string, len(cells))
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/platform/unsupported"
 )
@@ -225,13 +226,14 @@ func (c *adoptCluster) unsupportedNotes(ctx context.Context, namespace string) m
 	return notes
 }
 
-// readData reads, by name, the Secrets and ConfigMaps that the selected workloads refer to.
+// readData reads, by name, the Secrets and ConfigMaps that the selected workloads refer to. It also tries the ConfigMaps of the
+// others, which say whether settings are shared.
 func (c *adoptCluster) readData(ctx context.Context, ns *adopt.Namespace, o adopt.Options) error {
-	wanted := map[adopt.Object]bool{}
+	needed := map[adopt.Object]bool{}
 	for _, w := range ns.Workloads {
-		if o.Selects(w) {
-			for _, object := range w.References() {
-				wanted[object] = true
+		for _, object := range w.References() {
+			if o.Selects(w) || object.Kind == address.KindConfigMap {
+				needed[object] = needed[object] || o.Selects(w)
 			}
 		}
 	}
@@ -239,12 +241,14 @@ func (c *adoptCluster) readData(ctx context.Context, ns *adopt.Namespace, o adop
 	var mu sync.Mutex
 	var requests errgroup.Group
 	requests.SetLimit(adoptConcurrency)
-	for object := range wanted {
+	for object, isNeeded := range needed {
 		requests.Go(func() error {
 			data, err := c.content(ctx, ns.Name, object)
 			mu.Lock()
 			defer mu.Unlock()
 			switch {
+			case !isNeeded && (apierrors.IsForbidden(err) || apierrors.IsNotFound(err)):
+				return nil
 			case apierrors.IsForbidden(err):
 				c.unread = append(c.unread,
 					fmt.Sprintf("you may not get %s of namespace %s, so connections that it configures are guessed or missing", object, ns.Name))
