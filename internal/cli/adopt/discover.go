@@ -3,9 +3,7 @@ package adopt
 import (
 	"cmp"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -101,7 +99,10 @@ func withPort(host string, port int) string {
 	if port == 0 {
 		return host
 	}
-	return net.JoinHostPort(host, strconv.Itoa(port))
+	if strings.Contains(host, ":") {
+		host = "[" + host + "]"
+	}
+	return fmt.Sprintf("%s:%d", host, port)
 }
 
 // place connects the user of a dependency, or reports that the dependency needs a Recipe.

@@ -36,7 +36,7 @@ func Parse(text string) (a Address) {
 	if text = strings.TrimSpace(text); len(text) > maxValue || strings.Contains(text, "\n") {
 		return a
 	}
-	if ip, err := netip.ParseAddr(text); err == nil && ip.Is6() && ip.Zone() == "" {
+	if ip, _ := netip.ParseAddr(text); ip.Is6() && ip.Zone() == "" { // Any other text gives the zero address.
 		return Address{Host: ip.String(), Bare: true}
 	}
 

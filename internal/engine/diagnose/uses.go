@@ -163,7 +163,12 @@ func possibleCauseOf(connection *link) arm.Cause {
 		}
 	}
 
-	c.Reason, c.Message = root.Reason, fmt.Sprintf("connection %s leads to it, and it is not ready: %s", connection.Name, root.Message)
+	failing := Describe(root.Cause)
+	if failing == Describe(c) {
+		failing = "it"
+	}
+	c.Reason = root.Reason
+	c.Message = fmt.Sprintf("connection %s leads to it, and %s is not ready: %s", connection.Name, failing, root.Message)
 	return c
 }
 

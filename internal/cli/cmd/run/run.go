@@ -126,7 +126,8 @@ func lacksVariables(s *pods.Subject) error {
 		i := slices.IndexFunc(intent.Uses, func(c workload.Connection) bool { return c.WorkloadURL() == "" })
 		if i >= 0 && !intent.Connected() && w.GetKind() != "Recipe" {
 			name := intent.Uses[i].Name
-			return core.Errorf(core.CodeNotFound, "%s has no connection variables, because %s injects none: rename it to %s, which restarts the pods",
+			return core.Errorf(core.CodeNotFound,
+				"%s has no connection variables, because %s injects none: rename it to %s, which restarts the pods",
 				pods.Describe(w), radapp.AnnotationUses+name, radapp.AnnotationConnection+name)
 		}
 	}

@@ -45,7 +45,8 @@ func (f *fixture) awaitClients(api *client.Client, id, want string) {
 
 func TestSharedSettingsGivePossibleClientsAndNoPaths(t *testing.T) {
 	f, c := startWithCluster(t)
-	const db, geo, rate = shop + containers + "db", shop + containers + "geo", shop + containers + "rate"
+	const db = shop + containers + "db"
+	const geo, rate = shop + containers + "geo", shop + containers + "rate"
 	const common = "envFrom: [{configMapRef: {name: common}}]"
 	c.kubectl("", "create", "configmap", "common", "--from-literal=URLS=http://db http://geo http://rate http://user http://front")
 	f.adopt(c, "local", db, "")
