@@ -37,6 +37,11 @@
     - topic: data
       text: >-
         A disruption budget that its recipe no longer has is deleted, also under `Retain`.
+    - topic: workloads
+      text: >-
+        An earlier `radial adopt` has written `uses-` annotations for [shared settings](guides/dependencies.md#shared-settings), through which
+        one failing database degrades every workload. `radial adopt --dry-run` names them, with the commands that remove them. For a
+        failing workload, `radial why` now has a failing target of `uses-` in `possibleCauses`, and no longer at the end of its `chain`.
     - topic: scripts
       text: >-
         `radial recovery undelete` needs `--volume` where a PVC has several kept volumes. At a terminal, `radial plan approve` asks unless
