@@ -49,7 +49,9 @@ func setEach(values ...string) []string { return []string{"--set", strings.Join(
 // architectureClusters returns the namespaces of each application of architectures.yaml, from the checkouts in a folder.
 func architectureClusters(t *testing.T, dir string) map[string]map[string]Namespace {
 	in := func(name string) string { return filepath.Join(dir, name) }
-	chart := func(name, folder string, flags ...string) []byte { return helmTemplate(t, name, name, in(folder), flags...) }
+	chart := func(name, folder string, flags ...string) []byte {
+		return helmTemplate(t, name, name, in(folder), flags...)
+	}
 
 	const stores, postgres = "server.config.persistence.datastores.", ".sql.connectAddr=pg-postgresql.data.svc.cluster.local:5432"
 	manifests := map[string][]byte{
