@@ -238,12 +238,17 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 	return out, nil
 }
 
+// mayRead reports whether the caller may see a resource or an object.
+func (q *inquiry) mayRead(ctx context.Context, id core.ID) (bool, error) {
+	if q.MayRead == nil {
+		return true, nil
+	}
+	return read(ctx, q, "authorize "+id.Key(), func(ctx context.Context) (bool, error) { return q.MayRead(ctx, id) })
+}
+
 // follow examines what a reference leads to, if the caller may see it.
 func (q *inquiry) follow(ctx context.Context, p path, id core.ID) *link {
-	if q.MayRead == nil {
-		return q.examine(ctx, p, id)
-	}
-	allowed, err := read(ctx, q, "authorize "+id.Key(), func(ctx context.Context) (bool, error) { return q.MayRead(ctx, id) })
+	allowed, err := q.mayRead(ctx, id)
 	if allowed && err == nil {
 		return q.examine(ctx, p, id)
 	}

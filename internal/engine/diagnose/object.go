@@ -114,7 +114,10 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	case failing && !provisioningReasons[reason]:
 		return conditionProblem(l, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 	}
-	resource := q.followPaired(ctx, p, &l, r.Status.Resource)
+	var resource *link
+	if !failing || !q.isPairedHidden(ctx, r.Status.Resource) {
+		resource = q.followPaired(ctx, p, &l, r.Status.Resource)
+	}
 	switch {
 	case failing && resource.failing() && resource.Reason != ReasonNotFound:
 		return l.because(ready.Reason, resourceNotReady+note, resource)
@@ -169,6 +172,17 @@ var plainType = lazyregexp.New(`^[\w./]+$`)
 var provisioningReasons = map[string]bool{
 	radapp.ReasonProvisioning: true, radapp.ReasonProvisioningFailed: true, radapp.ReasonDeleting: true, radapp.ReasonDeletionFailed: true,
 	radapp.ReasonUpdating: true, radapp.ReasonContainerFailed: true, radapp.ReasonGrantFailed: true,
+}
+
+// isPairedHidden reports whether the caller may not see the resource that the status of a Recipe or a workload names. A team gets its
+// rights from stored resources, so it may have none at one that the server has refused. The object's own condition then has the cause.
+func (q *inquiry) isPairedHidden(ctx context.Context, resource string) bool {
+	id, err := core.ParseID(resource)
+	if err != nil {
+		return false
+	}
+	allowed, err := q.mayRead(ctx, id)
+	return err == nil && !allowed
 }
 
 // followPaired examines the resource that the status of a Recipe or a workload names, or returns nil if it names none.

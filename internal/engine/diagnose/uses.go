@@ -95,14 +95,13 @@ func (q *inquiry) followFirst(ctx context.Context, p path, name string, candidat
 }
 
 // probe reads a resource or an object if the caller may see it. The examination that follows sends no further request.
-func (q *inquiry) probe(ctx context.Context, id core.ID) (err error) {
-	if q.MayRead != nil {
-		allowed, err := read(ctx, q, "authorize "+id.Key(), func(ctx context.Context) (bool, error) { return q.MayRead(ctx, id) })
-		if err != nil {
-			return err
-		} else if !allowed {
-			return core.Errorf(core.CodeForbidden, "you do not have permission to read it")
-		}
+func (q *inquiry) probe(ctx context.Context, id core.ID) error {
+	allowed, err := q.mayRead(ctx, id)
+	if err != nil {
+		return err
+	}
+	if !allowed {
+		return core.Errorf(core.CodeForbidden, "you do not have permission to read it")
 	}
 	if isObject(id) {
 		_, err = q.get(ctx, id)

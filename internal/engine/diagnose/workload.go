@@ -48,7 +48,10 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 			used = q.followUses(ctx, p, own.object, w.Intent.Uses)
 		}
 	}, func() {
-		if w.Intent.Adopted && a.Status.Container != "" {
+		if !w.Intent.Adopted || a.Status.Container == "" {
+			return
+		}
+		if a.Stage != workload.InAdoption || !q.isPairedHidden(ctx, a.Status.Container) {
 			paired = q.followPaired(ctx, p, &l, a.Status.Container)
 		}
 	}, func() { restore = q.awaitedRestore(ctx, own.object, &w.Template().Spec) })

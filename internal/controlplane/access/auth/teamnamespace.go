@@ -203,6 +203,21 @@ func (c *Caller) TeamAt(ctx context.Context, o Origin) (*team.Team, error) {
 	return new(slices.MinFunc(teams, func(a, b team.Team) int { return a.Since.Compare(b.Since) })), nil
 }
 
+// TeamNamespaces returns a function that reports whether a namespace belongs to an approved team of the request's caller, in any
+// environment. A namespace for which no decision can be made does not.
+func TeamNamespaces(ctx context.Context) func(core.Namespace) bool {
+	c := From(ctx)
+	var failed error // A failed read of the teams is not repeated for each namespace.
+	return func(n core.Namespace) bool {
+		if c == nil || failed != nil {
+			return false
+		}
+		var t *team.Team
+		t, failed = c.TeamAt(ctx, Origin{n, defaultEnvironment}) // Every team counts there.
+		return t != nil
+	}
+}
+
 // CheckCreation returns an error unless an object in a namespace could create a resource with some properties now.
 func (h *Authorizer) CheckCreation(ctx context.Context, n core.Namespace, id core.ID, properties map[string]any) error {
 	grants, err := h.opts.Assignments.Grants(ctx)

@@ -16,9 +16,11 @@ var localPlane = core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}
 
 // rights are the permissions of a caller at one moment.
 type rights struct {
-	// plane is true for a reader of the whole plane. mayRead is set for all other callers.
-	plane   bool
-	mayRead func(core.ID) bool
+	// plane is true for a reader of the whole plane. mayRead is set for all other callers, and so is hasNamespace, which selects the
+	// namespaces of their approved teams.
+	plane        bool
+	mayRead      func(core.ID) bool
+	hasNamespace func(core.Namespace) bool
 	// graph is true for a GraphReader, who sees the outlines of all resources.
 	graph bool
 }
@@ -40,7 +42,7 @@ func rightsOf(ctx context.Context) (rights, error) {
 	if d, err = caller.May(ctx, auth.Access{Verb: auth.Discover}); err == nil && !d.Allowed {
 		err = core.Errorf(core.CodeForbidden, "%s", d.Reason)
 	}
-	return rights{mayRead: auth.Viewer(ctx), graph: caller.ReadsGraph(ctx)}, err
+	return rights{mayRead: auth.Viewer(ctx), hasNamespace: auth.TeamNamespaces(ctx), graph: caller.ReadsGraph(ctx)}, err
 }
 
 // viewOf returns the form in which the caller sees a node, or nil if it may not see it or n is nil.
@@ -57,7 +59,7 @@ func (r rights) readableView(n *node) *view {
 	switch {
 	case n == nil:
 		return nil
-	case r.plane:
+	case r.plane, n.unregistered != nil && r.hasNamespace(n.unregistered.namespace()):
 		return &n.full
 	}
 	for i := range n.views {
@@ -92,7 +94,8 @@ func (r rights) track(nodes []*node) *tracker {
 // MayInspect reports whether the request's caller may see the live state, the cause and the events of a node. For a
 // resource or its recipe, the caller must be able to read the resource. For a Kubernetes object, it must be able to
 // read the whole plane, or a resource that the object owns or that Radial created the object for. That a resource
-// merely lists the object is not enough, because its author can list any id.
+// merely lists the object is not enough, because its author can list any id. A team may also inspect the Recipes and the annotated
+// workloads of its namespace that have no resource.
 func (h *Hub) MayInspect(ctx context.Context, id core.ID) (bool, error) {
 	r, err := rightsOf(ctx)
 	switch {
@@ -111,6 +114,9 @@ func (h *Hub) MayInspect(ctx context.Context, id core.ID) (bool, error) {
 		return false, err
 	}
 	defer release()
+	if s, ok := watchKeyOf(id); ok && m.lacksResource(s, id.Key()) && r.hasNamespace(core.Namespace{Cluster: s.cluster, Name: s.namespace}) {
+		return true, nil
+	}
 	for _, c := range m.relatives(id.Key()) {
 		switch {
 		case c.relation == listed || !r.mayRead(c.by.id):
@@ -123,6 +129,17 @@ func (h *Hub) MayInspect(ctx context.Context, id core.ID) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// lacksResource reports whether a key is that of a Recipe or an annotated workload without a resource. Such a Recipe need not exist, so
+// the answer for it does not wait for its watch.
+func (m *model) lacksResource(s watchKey, key string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if n := m.nodes[key]; n != nil && n.unregistered != nil {
+		return true
+	}
+	return s.isRecipes() && len(m.owned[key]) == 0
 }
 
 // relatives returns the claims on an object, and one for each resource that it owns.

@@ -60,6 +60,12 @@ type registration struct {
 	stated   *statement
 }
 
+// namespace returns the cluster and the namespace of the object.
+func (r *registration) namespace() core.Namespace {
+	s, _ := watchKeyOf(r.id) // The id comes from a watch.
+	return core.Namespace{Cluster: s.cluster, Name: s.namespace}
+}
+
 // connection leads from a workload to a Recipe.
 type connection struct {
 	name   string

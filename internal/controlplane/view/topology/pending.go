@@ -22,7 +22,7 @@ import (
 // maxConfirmed limits the namespaces, and maxConfirmedObjects the objects of each kind in one, that a confirmation reads.
 const maxConfirmed, maxConfirmedObjects = 10, 500
 
-// pendingHidden is all that a caller below the plane learns about pending objects, because no role of its covers them.
+// pendingHidden is all that a caller below the plane learns about the pending objects outside the namespaces of its teams.
 const pendingHidden = "a workload or a Recipe names the application but is not registered yet; radial doctor lists those with a problem"
 
 // declaration identifies an application by its group and its name, in lower case, because the type is not always known.
@@ -103,10 +103,10 @@ func pendingIn(nodes []*node, r rights, q Question, defaults supplied) (pending,
 		declared := defaults.expect(n.unregistered)
 		named := core.IsApplication(id.Type()) && declared == declarationOf(id)
 		s, text := n.full.subject, pendingHidden
-		switch {
-		case !r.plane && named:
-		case r.plane && named && s.memberOf.Value().application != id.Key(),
-			r.plane && q.Subject.ID == "" && strings.EqualFold(declared.name, q.Name):
+		switch visible := r.readableView(n) != nil; {
+		case !visible && named:
+		case visible && named && s.memberOf.Value().application != id.Key(),
+			visible && q.Subject.ID == "" && strings.EqualFold(declared.name, q.Name):
 			d := n.describe(r)
 			if !named && !q.selects(declared, d) {
 				continue

@@ -189,13 +189,14 @@ func (n *node) resourceFor(s *subject) string {
 }
 
 // describe decodes the form in which the readers of the plane see a node. Other callers get only its id, unless it is a
-// resource, whose forms differ only in their edges. It checks no rights, so it may be called under the lock of the model.
+// resource, whose forms differ only in their edges, or unregistered, which has one form. It checks no rights, so it may be called under
+// the lock of the model.
 func (n *node) describe(r rights) (d arm.TopologyNode) {
 	if n.omitted {
 		return arm.TopologyNode{ID: n.record.id.String()}
 	}
 	_ = json.Unmarshal([]byte(string(n.full.head)+n.full.tail.Value()), &d) // The model has encoded it.
-	if !r.plane && n.record == nil {
+	if !r.plane && n.record == nil && n.unregistered == nil {
 		return arm.TopologyNode{ID: d.ID}
 	}
 	return d
