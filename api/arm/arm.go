@@ -228,6 +228,8 @@ type GraphResource struct {
 	Outline bool   `json:"outline,omitempty"`
 	// Stopped is as in a [TopologyNode], and is set only with [FoundParameter].
 	Stopped bool `json:"stopped,omitempty"`
+	// Technology is as in a [TopologyNode], and is set only with [FoundParameter].
+	Technology string `json:"technology,omitempty"`
 	// Application, Namespace and Owner are as in a [TopologyNode] too, and are set only with [FoundParameter].
 	Application string `json:"application,omitempty"`
 	Namespace   string `json:"namespace,omitempty"`

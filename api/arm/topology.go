@@ -55,6 +55,10 @@ type TopologyNode struct {
 	Detail string `json:"detail,omitempty"`
 	// Images are those of the containers of a workload, or of the workloads that Radial created for a resource.
 	Images []ContainerImage `json:"images,omitempty"`
+	// Technology names the database, cache or broker that an adopted workload's main image is known for, as in "Memcached".
+	Technology string `json:"technology,omitempty"`
+	// Held is true for a workload whose rollout waits for its connections.
+	Held bool `json:"held,omitempty"`
 	// Stopped is true for a resource, such as a database, whose servers are all scaled to zero. It does not affect the health.
 	Stopped bool `json:"stopped,omitempty"`
 	// EntryPoints lead traffic from outside the cluster to a workload or a resource. They are set only with [FoundParameter].

@@ -21,7 +21,7 @@ var roots = []any{
 	arm.TopologyEvent{}, arm.Explanation{}, arm.Permissions{}, arm.Resource{}, arm.OperationMessage{}, arm.Change{},
 	arm.Provider{}, arm.Stack{}, arm.StackWhatIfResult{}, arm.Cluster{}, arm.Project{}, arm.Service{}, arm.ServiceOperation{},
 	arm.Rollout{}, arm.Catalog{}, arm.ObjectList{}, arm.ObjectYAML{}, arm.PodLog{}, arm.Database{}, arm.TeamProperties{},
-	arm.ClientList{}, arm.RevisionList{}, arm.PlanList{}, arm.PlanComment{}, arm.EnvironmentRecipes{},
+	arm.ClientList{}, arm.AddressList{}, arm.RevisionList{}, arm.PlanList{}, arm.PlanComment{}, arm.EnvironmentRecipes{},
 	arm.SignInOptions{}, arm.SignInStart{}, arm.SignInGrant{}, arm.SignInTokens{},
 	arm.DriftList{}, arm.DeletedList{}, arm.AbandonmentList{}, arm.DeletionOutlook{}, arm.RecoverySettings{},
 	arm.PendingResourceDeletionList{},

@@ -29,6 +29,17 @@ export interface ActionOnUnmanage {
   managementGroups: string;
 }
 
+export interface AddressList {
+  edges: FoundEdge[];
+  externalHosts: ExternalHost[];
+  unresolved?: UnresolvedAddress[];
+  findingOff?: string[];
+  incomplete?: string[];
+  entryPoints?: Record<string, EntryPoint[]>;
+  unreadEntryPoints?: string[];
+  withoutGatewayApi?: boolean;
+}
+
 export interface Autoscaling {
   minInstances?: number;
   maxInstances?: number;
@@ -120,6 +131,7 @@ export interface Client {
   health: string;
   through?: string;
   kind: string;
+  shared?: SharedSettings;
 }
 
 export interface ClientList {
@@ -381,11 +393,26 @@ export interface Explanation {
   skipped?: string[];
 }
 
+export interface ExternalHost {
+  from: string;
+  host: string;
+  port?: number;
+  foundIn: string;
+  shared?: SharedSettings;
+}
+
 export interface FieldChange {
   path: string;
   before?: string;
   after?: string;
   hidden?: boolean;
+}
+
+export interface FoundEdge {
+  from: string;
+  to: string;
+  foundIn: string;
+  shared?: SharedSettings;
 }
 
 export interface ImageChange {
@@ -791,6 +818,11 @@ export interface ServiceSpec {
   resources?: ServiceResources;
 }
 
+export interface SharedSettings {
+  id: string;
+  name?: string;
+}
+
 export interface SignInGrant {
   issuer: string;
   code?: string;
@@ -921,6 +953,7 @@ export interface TopologyEdge {
   kind: string;
   name?: string;
   foundIn?: string;
+  shared?: SharedSettings;
 }
 
 export interface TopologyEvent {
@@ -952,6 +985,8 @@ export interface TopologyNode {
   reason?: string;
   detail?: string;
   images?: ContainerImage[];
+  technology?: string;
+  held?: boolean;
   stopped?: boolean;
   entryPoints?: EntryPoint[];
   backups?: BackupStatus;
@@ -971,6 +1006,14 @@ export interface Undo {
   reason?: string;
   running?: boolean;
   limited?: boolean;
+}
+
+export interface UnresolvedAddress {
+  from: string;
+  host: string;
+  port?: number;
+  foundIn: string;
+  shared?: SharedSettings;
 }
 
 export interface VariableChange {

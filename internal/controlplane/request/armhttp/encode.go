@@ -92,7 +92,9 @@ func appendNode(b []byte, n *wire.GraphResource) []byte {
 	if n.Stopped {
 		b = append(b, `,"stopped":true`...)
 	}
-	for _, field := range [][2]string{{`,"application":`, n.Application}, {`,"namespace":`, n.Namespace}, {`,"owner":`, n.Owner}} {
+	for _, field := range [][2]string{
+		{`,"technology":`, n.Technology}, {`,"application":`, n.Application}, {`,"namespace":`, n.Namespace}, {`,"owner":`, n.Owner},
+	} {
 		if field[1] != "" {
 			b = document.AppendString(append(b, field[0]...), field[1])
 		}

@@ -13,7 +13,7 @@ import (
 
 func TestAppendJSONMatchesMarshal(t *testing.T) {
 	t.Parallel()
-	if n := reflect.TypeFor[wire.GraphResource]().NumField(); n != 15 {
+	if n := reflect.TypeFor[wire.GraphResource]().NumField(); n != 16 {
 		t.Fatalf("a graph's node has %d fields: add the new ones to appendNode and to this test", n)
 	}
 	fuzztest.Check(t, func(t *rapid.T) {
@@ -23,7 +23,7 @@ func TestAppendJSONMatchesMarshal(t *testing.T) {
 			Health: text.Draw(t, "health"), HealthReason: text.Draw(t, "reason"),
 			Incomplete: text.Draw(t, "incomplete"), Team: text.Draw(t, "team"), Outline: rapid.Bool().Draw(t, "outline"),
 			Stopped: rapid.Bool().Draw(t, "stopped"), Application: text.Draw(t, "application"), Namespace: text.Draw(t, "namespace"),
-			Owner: text.Draw(t, "owner"),
+			Owner: text.Draw(t, "owner"), Technology: text.Draw(t, "technology"),
 		}
 		if rapid.Bool().Draw(t, "connections") {
 			node.Connections = []wire.GraphConnection{}

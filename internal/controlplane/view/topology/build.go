@@ -67,7 +67,8 @@ func (b builder) resource(r *record) *node {
 		state = b.ownerState(r)
 		n.Edges = b.addConnections(n.Edges, state.object)
 	}
-	if n.Images = state.images; len(n.Images) == 0 {
+	b.describeWorkload(&n, state)
+	if len(n.Images) == 0 {
 		n.Images = b.createdImages(r)
 	}
 	if r.recipe != nil {
@@ -102,6 +103,14 @@ func (b builder) resource(r *record) *node {
 	}
 	node.offer(alone, &r.id)
 	return node
+}
+
+// describeWorkload adds what the state of a workload says about it, apart from its health. Any other state adds nothing.
+func (b builder) describeWorkload(n *arm.TopologyNode, state liveState) {
+	n.Images = state.images
+	n.Held = state.object != nil && state.object.held
+	n.Technology = technologyOf(*n)
+	b.node.technology = n.Technology
 }
 
 // ownerState returns the state of a resource's owner. An object with another uid is not the owner.
@@ -273,7 +282,7 @@ func (b builder) unregistered(id core.ID) *node {
 		n.Layer = arm.LayerResource
 	}
 	state := b.live(s, b.node.key, true)
-	n.Images = state.images
+	b.describeWorkload(&n, state)
 	setRevision(&n, state.version)
 	return b.node.finish(n, unregisteredHealth(state.health), state.warning)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -49,6 +50,18 @@ func mainImageOf(n arm.TopologyNode) *arm.ContainerImage {
 		return nil
 	}
 	return &n.Images[max(slices.IndexFunc(n.Images, func(i arm.ContainerImage) bool { return i.Container == n.Name }), 0)]
+}
+
+// technologyOf returns the title of the technology that a node's main image is known for, or "".
+func technologyOf(n arm.TopologyNode) string {
+	main := mainImageOf(n)
+	if main == nil {
+		return ""
+	}
+	if t := address.TechnologyOfImage(main.Image); t != nil {
+		return t.Title
+	}
+	return ""
 }
 
 // otherImages returns the images other than its own that a container has in some pods.

@@ -23,6 +23,8 @@ type node struct {
 	// team is the name of the resource's team. The readers of its peers see its outline.
 	team  string
 	peers []core.ID
+	// technology is as in [arm.TopologyNode].
+	technology string
 	// unregistered is set for a workload or a Recipe without a resource.
 	unregistered *registration
 	// overall is the health that the readers of the plane see.

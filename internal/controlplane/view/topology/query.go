@@ -155,11 +155,12 @@ func (h *Hub) Graph(ctx context.Context, root core.ID, found bool) (each func(yi
 	}, nil
 }
 
-// locate gives a graph's node the team, the application and the owner of a resource.
+// locate gives a graph's node the team, the application, the owner and the technology of a resource.
 func (n *node) locate(in *arm.GraphResource) {
 	o := n.outline(Health{})
 	in.Team, in.Application = o.Team, o.Application
 	in.Namespace, in.Owner = o.Namespace, o.Owner
+	in.Technology = n.technology
 }
 
 // setHealth sets the health of a graph's node. The released form of a graph has another word for Ready.
