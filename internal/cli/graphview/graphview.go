@@ -45,23 +45,26 @@ func Show(ctx context.Context, cp *cmdutil.ControlPlane, o ui.GraphOptions, vers
 		return err
 	}
 	if o.ShowsTrees(cp.Term) {
-		o.Entries = entriesOf(ctx, cp.API, o, g.Resources)
+		o.Entries, o.Unresolved = addressesOf(ctx, cp.API, o, g.Resources)
 	}
 	return cp.Term.Show(o.View(cp.Term, g.Resources))
 }
 
-// maxEntryRequests limits the applications whose entry points are read for one graph. Each takes a request.
+// maxEntryRequests limits the applications whose addresses are read for one graph. Each takes a request.
 const maxEntryRequests = 10
 
-// entriesOf returns the ids of the nodes that an Ingress, a route or a load balancer leads to, as far as the server tells them.
-func entriesOf(ctx context.Context, api *client.Client, o ui.GraphOptions, nodes []arm.GraphResource) (entries []string) {
+// addressesOf returns the ids of the nodes that an Ingress, a route or a load balancer leads to, and the addresses without a readable
+// target, as far as the server tells them.
+func addressesOf(
+	ctx context.Context, api *client.Client, o ui.GraphOptions, nodes []arm.GraphResource,
+) (entries []string, unresolved []arm.UnresolvedAddress) {
 	applications := slices.Clone(o.Applications)
 	if core.IsApplication(o.Root.Type()) {
 		applications = []string{o.Root.String()}
 	}
 	if applications == nil {
 		for _, n := range nodes {
-			if n.Application != "" && !n.Outline && len(n.Connections) > 0 {
+			if n.Application != "" && !n.Outline && (n.Owner != "" || len(n.Connections) > 0) {
 				applications = append(applications, n.Application)
 			}
 		}
@@ -73,6 +76,10 @@ func entriesOf(ctx context.Context, api *client.Client, o ui.GraphOptions, nodes
 		id, _ := core.ParseID(application) // The server has formatted it.
 		list, _ := api.Addresses(ctx, id)  // Without them, the trees have the same rows in another order.
 		entries = slices.AppendSeq(entries, maps.Keys(list.EntryPoints))
+		unresolved = append(unresolved, list.Unresolved...)
 	}
-	return entries
+	if len(applications) > maxEntryRequests { // A part of the list would pass for the whole.
+		return entries, nil
+	}
+	return entries, unresolved
 }

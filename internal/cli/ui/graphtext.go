@@ -4,15 +4,17 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
-// usesWidth is the number of characters after which a list of names continues on the next line.
-const usesWidth = 44
+// usesWidth and noteWidth are the numbers of characters after which a list of names continues on the next line, in a table and below it.
+const usesWidth, noteWidth = 44, 110
 
 // TreeText formats the graph of root as a table of trees for each application, followed by the reasons why something is not ready.
 // The trees begin at entries, the ids of the nodes where traffic enters.
@@ -40,7 +42,11 @@ func TreeText(root core.ID, nodes []arm.GraphResource, entries ...string) string
 		} else if key != "" {
 			heading = applicationHeading(cmp.Or(headings[key], &arm.GraphResource{ID: sections[key][0].Application}), sections[key])
 		}
-		parts = append(parts, Field(heading)+"\n"+treeTable(sections[key], edges.marksFound()).String())
+		shown := foldDense(sections[key])
+		parts = append(parts, Field(heading)+"\n"+treeTable(shown, edges.marksFound()).String())
+		if legend := legendOf(shown); legend != "" {
+			parts = append(parts, legend)
+		}
 	}
 	return strings.Join(append(parts, treeNotes(rows, edges, len(sections) > 1)...), "\n")
 }
@@ -147,29 +153,25 @@ func treeTable(rows []*treeRow, marksFound bool) Table {
 // add adds a row, whose first cell is label, and then the rows below it, whose lines begin with indent.
 func (w *treeWriter) add(r *treeRow, label, indent string) {
 	var branches []treeEdge
-	uses := []string{""}
+	var names []string
 	for _, e := range r.edges {
 		if e.isBranch {
 			branches = append(branches, e)
 			continue
 		}
 
-		name, last := w.marked(r.target(e), e), &uses[len(uses)-1]
+		name := w.marked(r.target(e), e)
 		if e.to != nil && w.namesakes[e.to.Namespace+"/"+e.to.Name] > 1 {
 			name += " (" + KindOf(e.to.Type, e.to.Owner) + ")"
 		}
-		switch {
-		case *last == "":
-			*last = name
-		case len(*last)+len(name) < usesWidth:
-			*last += ", " + name
-		default:
-			*last += ","
-			uses = append(uses, name)
-		}
+		names = append(names, name)
 	}
 
-	w.table.Add(label, r.kind, healthInTree(r.GraphResource), uses[0])
+	uses, health := wrapNames(names, usesWidth), healthInTree(r.GraphResource)
+	if r.settings != nil {
+		health = ""
+	}
+	w.table.Add(label, r.kind, health, uses[0])
 	for _, more := range uses[1:] {
 		w.table.Add(indent+strings.Repeat("│", min(len(branches), 1)), "", "", more)
 	}
@@ -182,20 +184,40 @@ func (w *treeWriter) add(r *treeRow, label, indent string) {
 	}
 }
 
+// wrapNames joins names with commas, in at least one line.
+func wrapNames(names []string, width int) []string {
+	lines := []string{""}
+	for _, name := range names {
+		switch last := &lines[len(lines)-1]; {
+		case *last == "":
+			*last = name
+		case len(*last)+len(name) < width:
+			*last += ", " + name
+		default:
+			*last += ","
+			lines = append(lines, name)
+		}
+	}
+	return lines
+}
+
 // marked adds the sign of a found edge to the name of its target.
 func (w *treeWriter) marked(name string, e treeEdge) string {
-	if e.found && w.marksFound {
+	if e.found && !e.isShared && w.marksFound {
 		return name + "*"
 	}
 	return name
 }
 
-// edgeCount counts the edges of a graph's rows.
+// edgeCount counts the edges of a graph's rows, apart from those of shared settings.
 type edgeCount struct{ all, found int }
 
 func countEdges(rows []*treeRow) (count edgeCount) {
 	for _, r := range rows {
 		for _, e := range r.edges {
+			if e.isShared {
+				continue
+			}
 			count.all++
 			if e.found {
 				count.found++
@@ -241,6 +263,57 @@ func treeNotes(rows []*treeRow, edges edgeCount, qualified bool) []string {
 	}
 
 	return slices.DeleteFunc([]string{edges.note(), gaps.String(), reasons.String()}, func(text string) bool { return text == "" })
+}
+
+// legendOf explains the shared settings among the rows of a section, and lists the workloads of each fold.
+func legendOf(rows []*treeRow) string {
+	var b strings.Builder
+	for _, r := range rows {
+		if r.settings != nil {
+			Layoutf(&b, "%s: several workloads have the same addresses in %s.\n", r.Name, r.settings.source())
+			b.WriteString("  Radial knows only that some of them use some of those.\n")
+		}
+	}
+	for _, r := range rows {
+		if r.folded == nil {
+			continue
+		}
+
+		var names []string
+		for _, member := range r.folded {
+			names = append(names, member.Name)
+		}
+		Layoutf(&b, "%s have the same connections:\n", r.Name)
+		for _, line := range wrapNames(names, noteWidth) {
+			Layoutf(&b, "  %s\n", line)
+		}
+	}
+	return b.String()
+}
+
+// unresolvedText lists each address without a readable target once, with the workloads that have it.
+func unresolvedText(addresses []arm.UnresolvedAddress) string {
+	if len(addresses) == 0 {
+		return ""
+	}
+
+	holders := map[string][]string{}
+	for _, a := range addresses {
+		text := a.Host
+		if a.Port != 0 {
+			text = net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
+		}
+		if !slices.Contains(holders[text], a.From) {
+			holders[text] = append(holders[text], a.From)
+		}
+	}
+
+	var b strings.Builder
+	b.WriteString("\nThese addresses lead to nothing that Radial knows and that you may read:\n")
+	for _, text := range slices.Sorted(maps.Keys(holders)) {
+		Layoutf(&b, "  %s, in the settings of %s\n", text, andMore(NameFromID(holders[text][0]), len(holders[text])-1))
+	}
+	return b.String()
 }
 
 // treeColor returns the color of a line of [TreeText] that has a health other than Ready.

@@ -16,18 +16,22 @@ import (
 // maxTreeDepth is the depth at which a chain of edges continues as a tree of its own, so that names stay on the screen.
 const maxTreeDepth = 8
 
-// treeRow is a resource, or an adopted database with both its Recipe and its workload.
+// treeRow is a resource, an adopted database with both its Recipe and its workload, shared settings, or a fold of workloads.
 type treeRow struct {
 	arm.GraphResource
 	kind string
 	// section is the key of the application in whose table the row is, or "".
 	section string
 	edges   []treeEdge
-	// clients counts the edges from the rows of its section.
+	// clients counts the rows that it can be below.
 	clients int
 	// isEntry is true if traffic from outside the cluster reaches it.
 	isEntry bool
-	placed  bool
+	// settings is set for the row of shared settings.
+	settings *sharedSettings
+	// folded has the rows that a fold stands for.
+	folded []*treeRow
+	placed bool
 }
 
 // treeEdge leads to a row, or else to an id that the graph lacks.
@@ -35,6 +39,8 @@ type treeEdge struct {
 	to    *treeRow
 	id    string
 	found bool
+	// isShared is true for an edge to or from shared settings.
+	isShared bool
 	// isBranch is true if the target's row is below that of the source.
 	isBranch bool
 }
@@ -59,17 +65,24 @@ func treeRows(nodes []arm.GraphResource, entries []string, sectionOf func(arm.Gr
 		}
 	}
 
+	settings := settingsRows{}
 	for _, n := range nodes {
 		row := byID[strings.ToLower(n.ID)]
 		if row.ID == n.ID {
 			rows = append(rows, row)
 		}
 		for _, c := range n.Connections {
-			if c.Direction == graph.Outbound && !strings.EqualFold(c.ID, servers[n.ID].ID) {
-				row.addEdge(treeEdge{to: byID[strings.ToLower(c.ID)], id: c.ID, found: c.Kind == arm.EdgeFound})
+			e := treeEdge{to: byID[strings.ToLower(c.ID)], id: c.ID, found: c.Kind == arm.EdgeFound}
+			switch {
+			case c.Direction != graph.Outbound, strings.EqualFold(c.ID, servers[n.ID].ID):
+			case c.Shared.IsZero():
+				row.addEdge(e)
+			default:
+				settings.add(row, e, c.Shared)
 			}
 		}
 	}
+	rows = append(rows, settings.named()...)
 
 	for _, row := range rows {
 		slices.SortStableFunc(row.edges, func(a, b treeEdge) int { return cmp.Compare(path.Base(a.id), path.Base(b.id)) })
@@ -107,15 +120,29 @@ func (r *treeRow) addEdge(e treeEdge) {
 		r.edges[i].found = r.edges[i].found && e.found
 	default:
 		r.edges = append(r.edges, e)
-		if e.to != nil && e.to.section == r.section {
-			e.to.clients++
-		}
 	}
 }
 
+// mayBranch reports whether the target of a row's edge can have its row below it. Shared settings begin a tree of their own, and have
+// none of their own workloads below them.
+func (r *treeRow) mayBranch(e treeEdge) bool {
+	if e.to == nil || e.to.section != r.section || e.to.settings != nil {
+		return false
+	}
+	return r.settings == nil || !slices.ContainsFunc(e.to.edges, func(back treeEdge) bool { return back.to == r })
+}
+
 // plantTrees chooses the branches among the edges of a section's rows, and returns the roots. The rows where traffic enters come first,
-// then those without clients, and then one row of each cycle and each long chain.
+// then those without clients, with shared settings as the last of them, and then one row of each cycle and each long chain.
 func plantTrees(rows []*treeRow) []*treeRow {
+	for _, r := range rows {
+		for _, e := range r.edges {
+			if r.mayBranch(e) {
+				e.to.clients++
+			}
+		}
+	}
+
 	roots := slices.DeleteFunc(slices.Clone(rows), func(r *treeRow) bool { return !r.isEntry })
 	waiting := grow(roots)
 
@@ -123,6 +150,9 @@ func plantTrees(rows []*treeRow) []*treeRow {
 	reach := map[*treeRow]int{}
 	for _, r := range unused {
 		reach[r] = r.reach()
+		if r.settings != nil {
+			reach[r] = -1
+		}
 	}
 	slices.SortStableFunc(unused, func(a, b *treeRow) int { return cmp.Compare(reach[b], reach[a]) })
 	for _, r := range unused {
@@ -154,7 +184,7 @@ func (r *treeRow) reach() int {
 	reached := []*treeRow{r}
 	for i := 0; i < len(reached) && len(reached) < enough; i++ {
 		for _, e := range reached[i].edges {
-			if e.to != nil && e.to.section == r.section && !slices.Contains(reached, e.to) {
+			if reached[i].mayBranch(e) && !slices.Contains(reached, e.to) {
 				reached = append(reached, e.to)
 			}
 		}
@@ -174,7 +204,7 @@ func grow(roots []*treeRow) (beyond []*treeRow) {
 		for _, r := range level {
 			for i, e := range r.edges {
 				switch {
-				case e.to == nil || e.to.placed || e.to.section != r.section:
+				case !r.mayBranch(e) || e.to.placed:
 				case depth == maxTreeDepth:
 					beyond = append(beyond, e.to)
 				default:
@@ -199,6 +229,8 @@ func (r *treeRow) isAffected() bool {
 func (r *treeRow) target(e treeEdge) string {
 	id, err := core.ParseID(e.id)
 	switch {
+	case e.to != nil && (e.to.settings != nil || e.to.folded != nil):
+		return e.to.Name
 	case err != nil:
 		return e.id
 	case e.to != nil && e.to.Namespace != "" && e.to.Namespace != r.Namespace:

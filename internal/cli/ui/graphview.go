@@ -19,6 +19,8 @@ type GraphOptions struct {
 	Applications []string
 	// Entries has the ids of the nodes where traffic enters, at which the trees begin.
 	Entries []string
+	// Unresolved has the addresses without a readable target, which the trees are followed by.
+	Unresolved []arm.UnresolvedAddress
 }
 
 // ShowsTrees reports whether the terminal's format is that of [TreeText].
@@ -43,7 +45,7 @@ func (o GraphOptions) View(term *Terminal, nodes []arm.GraphResource) View {
 	v := View{Data: arm.Graph{Resources: OrEmpty(nodes)}, Watch: WatchHints{Graph: &o}}
 	switch {
 	case o.ShowsTrees(term):
-		v.Text, v.LineColor = TreeText(o.Root, nodes, o.Entries...), treeColor
+		v.Text, v.LineColor = TreeText(o.Root, nodes, o.Entries...)+unresolvedText(o.Unresolved), treeColor
 	case !term.PrintsData():
 		v.Text = graph.Format(term.Output, o.Root, nodes)
 	}
@@ -56,7 +58,7 @@ func (o GraphOptions) Trim(nodes []arm.GraphResource) {
 		return
 	}
 	for i := range nodes {
-		nodes[i].Application = ""
+		nodes[i].Application, nodes[i].Technology = "", ""
 		nodes[i].Namespace, nodes[i].Owner = "", ""
 	}
 }

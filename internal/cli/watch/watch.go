@@ -78,6 +78,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	first, err := w.read() // A missing object or an unreachable server is reported at once.
 	if first.Watch.Graph != nil {
 		w.graph = &watchedGraph{GraphOptions: *first.Watch.Graph}
+		w.graph.Unresolved = nil // The stream does not say when they change.
 	}
 	if err == nil {
 		err = w.print(ctx, first)

@@ -65,8 +65,9 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c.Long += `
 
 The text has a tree for each application, which begins where traffic enters. A row is used by the one
-that it hangs from, and ALSO USES has its other connections. Among applications of one name, the
-namespace of the kubeconfig's context decides.
+that it hangs from, and ALSO USES has its other connections. Settings that many workloads share are one
+row. In a long tree, workloads with the same connections share a row, and are listed below it.
+Among applications of one name, the namespace of the kubeconfig's context decides.
 radial app graph also lists the Kubernetes objects and the cloud roles of each resource.`
 	cluster.Add(f, c)
 	f.GroupFlag(c, &group, "resource group of the application or the environment (default: search all groups)")

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -32,6 +33,9 @@ type arrow struct {
 	dashed bool
 }
 
+// sharedClass takes the place of health for the box of shared settings.
+const sharedClass = "Shared"
+
 var healthColors = map[string]string{
 	arm.HealthReady: "#d3f0d8", arm.HealthProgressing: "#d6e8fb", arm.HealthDegraded: "#fdeab8",
 	arm.HealthFailed: "#f9cfcf", arm.HealthUnknown: "#e8e8e8",
@@ -51,7 +55,7 @@ var planColors = map[string]string{
 	Planned: "#d6e8fb", Existing: "#e8e8e8", Added: "#d3f0d8", Removed: "#f9cfcf", Modified: "#fdeab8", Unchanged: "#e8e8e8",
 }
 
-// newDiagram returns a box for each node and for each other target of a connection.
+// newDiagram returns a box for each node, for each other target of a connection, and for each of the shared settings.
 func newDiagram(nodes []arm.GraphResource) diagram {
 	d := diagram{groups: map[string][]box{}, colors: maps.Clone(healthColors)}
 	numbers := make(map[string]int, len(nodes))
@@ -76,14 +80,39 @@ func newDiagram(nodes []arm.GraphResource) diagram {
 			d.colors[n.Health] = color
 		}
 	}
+
+	drawn := map[arrow]bool{}
 	for i, n := range nodes {
 		for _, c := range n.Connections {
-			if c.Direction == Outbound {
-				d.arrows = append(d.arrows, arrow{i, add(c.ID, "", arm.HealthUnknown), c.Name, c.Kind == arm.EdgeFound})
+			if c.Direction != Outbound {
+				continue
+			}
+			to := add(c.ID, "", arm.HealthUnknown)
+			if c.Shared.IsZero() {
+				d.arrows = append(d.arrows, arrow{i, to, c.Name, c.Kind == arm.EdgeFound})
+				continue
+			}
+
+			settings := d.addSettings(numbers, groupOf(strings.ToLower(n.ID)), c.Shared)
+			for _, a := range []arrow{{from: i, to: settings, dashed: true}, {from: settings, to: to, dashed: true}} {
+				if !drawn[a] {
+					d.arrows, drawn[a] = append(d.arrows, a), true
+				}
 			}
 		}
 	}
 	return d
+}
+
+// addSettings returns the number of the box of shared settings, which it adds to a group unless numbers has it.
+func (d diagram) addSettings(numbers map[string]int, group string, s arm.SharedSettings) int {
+	key := "settings " + s.ID
+	if _, exists := numbers[key]; !exists {
+		number := len(numbers)
+		d.groups[group] = append(d.groups[group], box{number, "settings", cmp.Or(s.Name, "of several workloads"), sharedClass})
+		d.colors[sharedClass], numbers[key] = "#ffffff", number
+	}
+	return numbers[key]
 }
 
 // formatMermaid formats nodes as a Mermaid flowchart.

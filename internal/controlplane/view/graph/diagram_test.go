@@ -29,6 +29,24 @@ func TestDiagramsEscapeEveryLabel(t *testing.T) {
 	}
 }
 
+func TestDiagramDrawsSharedSettingsOnce(t *testing.T) {
+	id := func(name string) string { return core.GroupID("g").Resource("Applications.Core/containers", name).String() }
+	var nodes []arm.GraphResource
+	for _, name := range []string{"a", "b", "c"} {
+		n := arm.GraphResource{ID: id(name)}
+		for _, target := range []string{"t1", "t2", "t3", "t4", "t5"} {
+			n.Connections = append(n.Connections, arm.GraphConnection{
+				ID: id(target), Direction: Outbound, Kind: arm.EdgeFound, Shared: arm.SharedSettings{ID: "1", Name: "file x"},
+			})
+		}
+		nodes = append(nodes, n)
+	}
+
+	if got := Format("dot", app, nodes); strings.Count(got, " -> ") != 3+5 || strings.Count(got, "file x") != 1 {
+		t.Errorf("want one box for the settings, with an arrow for each workload and each target, in:\n%s", got)
+	}
+}
+
 func TestLabelIsOneShortLine(t *testing.T) {
 	got := labelText("\n\x1b" + strings.Repeat("ä", 20_000))
 	if want := "\ufffd\ufffd" + strings.Repeat("ä", maxLabel-2) + "…"; got != want {

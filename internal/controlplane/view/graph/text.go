@@ -154,6 +154,10 @@ func connectionLines(r arm.GraphResource, withGroups bool) []string {
 			other += groupSuffix(c.ID, r.ID)
 		}
 		switch {
+		case c.Direction == Inbound && !c.Shared.IsZero():
+			used = append(used, fmt.Sprintf("%s -> %s, possibly, found in shared settings", other, r.Name))
+		case !c.Shared.IsZero():
+			uses = append(uses, fmt.Sprintf("%s -> %s, possibly, found in shared settings", r.Name, other))
 		case c.Direction == Inbound && c.Kind == arm.EdgeFound:
 			used = append(used, fmt.Sprintf("%s -> %s, found", other, r.Name))
 		case c.Direction == Inbound:
