@@ -30,7 +30,7 @@ test('a stack shows its versions, its history, its drift and its waiting plan', 
 
   await test.step('the history has the changes, and the other writes on request', async () => {
     await row.getByRole('link', { name: 'shop', exact: true }).click();
-    await expect(box(page, 'api, containers')).toContainText('1.5');
+    await expect(box(page, 'api, Container')).toContainText('1.5');
     await expect(page.getByRole('button', { name: 'Show the objects of db' })).toBeVisible();
     await openTab(page, 'History');
     await expect(entry(page, 'Update web')).toContainText(/through stack shop.*image web:1.4 → web:1.5/s);
@@ -45,7 +45,7 @@ test('a stack shows its versions, its history, its drift and its waiting plan', 
     await expect(page.locator('header .pill').first()).toHaveText('Drifted');
     await expect(versions.first()).toHaveText('api debug:1');
     await openTab(page, 'Picture');
-    await expect(box(page, 'api, containers')).toContainText('Drifted');
+    await expect(box(page, 'api, Container')).toContainText('Drifted');
     await expectAccessible(page);
     await page.goto(`?page=stacks&text=${environment}`);
     await expect(row).toContainText('1 drifted');

@@ -1,5 +1,5 @@
 import type { Page } from '@playwright/test';
-import { microservices } from '../src/graph/samples.ts';
+import { microservices, sharingServices } from '../src/graph/samples.ts';
 import { expect, expectAccessible } from './fixtures.ts';
 import { box, expectFinalLayout, test } from './picture.ts';
 import { partsOf } from './views.ts';
@@ -51,6 +51,39 @@ test('the picture of 25 workloads fits, with whole names and no link behind a ca
   await expect(box(page, 'telemetry-collector')).toContainText('used by 18');
   await box(page, 'telemetry-collector').click();
   await expect.poll(() => faultsOf(page)).toEqual({ links: 49, cut: [], covering: [] });
+});
+
+test('a dense picture folds its peers to fit, except for one that fails @gate', async ({ page, host }) => {
+  const nodes = sharingServices(40, 6);
+  host.serveTopology(nodes);
+  await page.setViewportSize({ width: 1440, height: 900 });
+  await page.goto(`${host.url}/dashboard/?page=applications&id=/social`);
+  await expectFinalLayout(page);
+  await expect(page.locator('.graph-card')).toHaveCount(11);
+  for (const card of await page.locator('.graph-card').all()) await expect(card).toBeInViewport({ ratio: 0.99 });
+  expect(await faultsOf(page)).toEqual({ links: 10, cut: [], covering: [] });
+  const dashes = await page
+    .locator('.graph-links > path')
+    .evaluateAll((links) => links.map((link) => getComputedStyle(link).strokeDasharray));
+  expect(new Set(dashes).size, 'declared, found and shared links').toBe(3);
+  await expectAccessible(page);
+
+  const changed = (name: string, fields: object) => ({ ...nodes.find((node) => node.name === name)!, ...fields });
+  const images = [{ container: 'main', image: 'social-network:v4.6.4', earlier: ['social-network:v4.6.3'] }];
+  host.send({
+    nodes: [
+      changed('service-07', { health: 'Failed' }),
+      changed('gateway', { health: 'Progressing', held: true, images }),
+    ],
+  });
+  await expect(box(page, 'service-07, Deployment')).toContainText('Failed');
+  await expect(box(page, 'gateway').getByText('Held', { exact: true })).toBeInViewport({ ratio: 0.99 });
+  await expect(box(page, 'gateway').getByText('v4.6.3 → v4.6.4')).toBeInViewport({ ratio: 0.9 });
+
+  await box(page, 'service-01 and 37 more').click();
+  await expect(page.locator('.graph-card')).toHaveCount(49);
+  await page.getByRole('button', { name: 'Fold all', exact: true }).click();
+  await expect(page.locator('.graph-card')).toHaveCount(12);
 });
 
 test('a failure stands out, and a selection shows what a card needs and what it affects', async ({ page, host }) => {

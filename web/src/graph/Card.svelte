@@ -10,16 +10,21 @@
   import { linesOf } from './size.ts';
 
   const MARKS = { drift: 'has drifted', plan: 'a plan waits' };
+  const RELATIONS = {
+    needed: 'needed by the selected node',
+    affected: 'affected by the selected node',
+    possible: 'linked to the selected node by shared settings',
+  };
 
   let { data }: NodeProps<Node<{ box: PlacedBox }>> = $props();
   const scene = getScene();
   const box = $derived(data.box);
   const name = $derived(clipMiddle(box.name));
   const lines = $derived(box.isFrame ? [name] : linesOf(box.name));
-  const { kind, health, detail, reason, version, marks = [] } = $derived(captionOf(box, scene.nodes));
+  const { kind, health, detail, reason, version, held, marks = [] } = $derived(captionOf(box, scene.nodes));
   const users = $derived(box.users && `used by ${box.users}`);
   const label = $derived(
-    [name, kind, health, detail, box.place, version, users, ...marks.map((mark) => MARKS[mark])]
+    [name, kind, health, held && 'held', detail, box.place, version, users, ...marks.map((mark) => MARKS[mark])]
       .filter(Boolean)
       .join(', '),
   );
@@ -29,7 +34,8 @@
   const facts = $derived.by(() => {
     if (box.isFrame || box.reference) return [kind, detail];
     if (box.fold?.application) return [kind, version, detail];
-    if (rollsOut) return [version, detail, kind];
+    // A card has no space for both versions with the name of their image.
+    if (rollsOut) return [version!.replace(/^[^:→]*:(?!.*:)/, ''), detail, kind];
     return quiet ? [kind, version, detail] : [detail, kind, version];
   });
   const relation = $derived(scene.impact.relationOf(box.key));
@@ -73,11 +79,18 @@
       {#each marks as mark (mark)}
         <span class={mark}><Icon name={mark} /><span class="visually-hidden">{MARKS[mark]}</span></span>
       {/each}
-      {#each facts.filter(Boolean) as fact, i (i)}<span>{`${fact} `}</span>{/each}
+      {#each facts.filter(Boolean) as fact, i (i)}<span class={{ rollout: quiet && rollsOut && !i }}>
+          {`${fact} `}
+        </span>{/each}
     </span>
     {#if box.place}<span class="graph-place">{clipMiddle(box.place)}</span>{/if}
-    {#if users}<span class="graph-users">{users}</span>{/if}
-    {#if relation}<span class="visually-hidden">{relation} by the selected node</span>{/if}
+    {#if users || held}
+      <span class="graph-badges">
+        {#if held}<span class="held">Held</span>{/if}
+        {#if users}<span>{users}</span>{/if}
+      </span>
+    {/if}
+    {#if relation}<span class="visually-hidden">{RELATIONS[relation]}</span>{/if}
   </button>
   {#if box.parts}
     {const open = $derived(box.parts.state !== 'closed')}

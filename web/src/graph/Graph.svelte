@@ -2,17 +2,19 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
   import { ALL, nodesIn, type Box, type Nodes } from './box.ts';
-  import { Camera } from './camera.svelte.ts';
+  import { Camera, fits } from './camera.svelte.ts';
   import { captionOf } from './caption.ts';
   import { routeAround, withDetours } from './detour.ts';
   import { engine } from './engine.ts';
-  import { cheapest, contains, neighbor, type Point } from './geometry.ts';
+  import { cheapest, contains, neighbor, type Point, type Size } from './geometry.ts';
   import './graph.css';
   import { severityOf } from './health.ts';
   import { FRAME_WIDTH, HEADER, layOut, type Layout, type PlacedBox } from './layout.ts';
+  import Legend from './Legend.svelte';
   import { partsKeyOf } from './parts.ts';
   import { Impact, pathOf } from './path.ts';
-  import { pictureOf, sameStructure } from './picture.ts';
+  import { foldPeers, peersOf } from './peers.ts';
+  import { pictureOf, sameStructure, type Picture } from './picture.ts';
   import { DESKTOP, PHONE, Refiner } from './refine.ts';
   import { setScene } from './scene.ts';
   import Surface from './Surface.svelte';
@@ -62,16 +64,52 @@
   });
   const selection = $derived(selected);
   const viewText = $derived(JSON.stringify({ unfolded, revealed, subject }));
-  const unselected = $derived(pictureOf(structure, JSON.parse(viewText)));
+  const whole = $derived(pictureOf(structure, JSON.parse(viewText)));
+  const peers = $derived(peersOf(whole, structure, JSON.parse(viewText).unfolded));
+
+  /** The size of the whole picture, which decides whether its peers are folded. A draft gives the first estimate. */
+  let measured: { size: Size; of?: Picture } | undefined = $state.raw();
+  $effect.pre(() => {
+    if (!peers.length) return;
+    const of = whole;
+    const draft = refiner.draft(of);
+    const outdated = new AbortController();
+    if (!untrack(() => measured)) measured = { size: draft.bounds };
+    void refiner.refine(of, draft, outdated.signal).then(({ bounds }) => {
+      if (!outdated.signal.aborted) measured = { size: bounds, of };
+    });
+    return () => outdated.abort();
+  });
+  // The panel of a selection takes a part of the window, which must not fold the cards under the pointer.
+  let latestSpace: Size | undefined;
+  const space = $derived.by(() => {
+    if (camera.width && (!selection || !latestSpace)) latestSpace = camera.space;
+    return latestSpace;
+  });
+  const crowded = $derived(Boolean(peers.length && measured && space && !fits(measured.size, space)));
+  const failedText = $derived.by(() => {
+    const keys = new Set(peers.flat());
+    const failed = whole.boxes.filter((box) => keys.has(box.key) && captionOf(box, nodes).health === 'Failed');
+    return JSON.stringify(failed.map(({ key }) => key));
+  });
+
+  function fitted(picture: Picture, wanted: string[] = []): Picture {
+    if (!crowded) return picture;
+    const view = JSON.parse(viewText);
+    const apart = new Set<string>([...JSON.parse(failedText), ...view.revealed, ...wanted]);
+    return foldPeers(picture, peersOf(picture, structure, view.unfolded), apart);
+  }
+
+  const unselected = $derived(fitted(whole));
   const picture = $derived.by(() => {
     if (!selection) return unselected;
     // Among the smaller folds, only the one that hides the selected node opens.
     const wanted =
       unselected.folding === 'layers' ? [...pathOf(structure, selection)].slice(0, MAX_REVEALED) : [selection];
     const hides = (box: Box) => wanted.some((key) => key !== box.key && nodesIn(box).includes(key));
-    if (!unselected.boxes.some(hides)) return unselected;
+    if (![whole, unselected].some(({ boxes }) => boxes.some(hides))) return unselected;
     const view = JSON.parse(viewText);
-    return pictureOf(structure, { ...view, revealed: [...view.revealed, ...wanted] });
+    return fitted(pictureOf(structure, { ...view, revealed: [...view.revealed, ...wanted] }), wanted);
   });
   const folded = $derived(picture.boxes.some(({ fold, parts }) => fold || parts?.state === 'closed'));
 
@@ -241,7 +279,7 @@
 <!-- svelte-ignore a11y_no_static_element_interactions (The keys come from the buttons inside.) -->
 <div
   class="graph-view"
-  data-layout={stage}
+  data-layout={peers.length && measured?.of !== whole ? 'draft' : stage}
   data-boxes={layout.boxes.size}
   bind:this={root}
   bind:clientWidth={camera.width}
@@ -257,8 +295,7 @@
       <button type="button" disabled={!unfolded.length} onclick={() => refold([])}>Fold all</button>
       <button type="button" disabled={!folded} onclick={() => refold([ALL])}>Unfold all</button>
     {/if}
-    {#if impact.needed.size}<span class="graph-hint graph-key needed">Needs {impact.needed.size}</span>{/if}
-    {#if impact.affected.size}<span class="graph-hint graph-key affected">Affects {impact.affected.size}</span>{/if}
+    <Legend {picture} {impact} />
     {#if camera.width && !contains(camera.around(1), layout.bounds)}<span class="graph-hint">
         Drag to see more
       </span>{/if}

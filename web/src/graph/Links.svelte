@@ -8,7 +8,7 @@
   const scene = getScene();
   const id = $props.id();
   /** Links share their first and last stretches, so those that matter are drawn last. */
-  const TONES = ['unrelated', 'plain', 'affected', 'needed'];
+  const TONES = ['unrelated', 'plain', 'possible', 'affected', 'needed'];
   const toneOf = (link: PlacedLink) =>
     scene.impact.relationOfLink(link) ?? (scene.impact.origin ? 'unrelated' : 'plain');
   const ordered = $derived(TONES.flatMap((tone) => links.filter((link) => toneOf(link) === tone)));
@@ -16,12 +16,18 @@
 
 <svg class="graph-links" aria-hidden="true">
   {#each TONES as tone (tone)}
-    <marker id="{id}-{tone}" class={tone} orient="auto" markerUnits="userSpaceOnUse">
+    <marker id="{id}-{tone}" class={tone} orient="auto-start-reverse" markerUnits="userSpaceOnUse">
       <path d="M0 0l-8 -4v8z" />
     </marker>
   {/each}
   {#each ordered as link (link)}
-    <path class={toneOf(link)} d={link.path} marker-end="url(#{id}-{toneOf(link)})" />
+    {const arrow = $derived(`url(#${id}-${toneOf(link)})`)}
+    <path
+      class={[toneOf(link), link.evidence]}
+      d={link.path}
+      marker-start={link.mutual ? arrow : undefined}
+      marker-end={arrow}
+    />
   {/each}
 </svg>
 {#each links.filter(({ label }) => label) as link (link)}

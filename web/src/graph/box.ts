@@ -19,11 +19,11 @@ export interface Box {
   frame?: string;
   /** Says where the box is, if that differs from the others around it. */
   place?: string;
-  /** `application` is the key of the application that the fold stands for. */
-  fold?: { members: string[]; application?: string };
+  /** `application` is the key of the application that the fold stands for. `peers` are workloads with equal links. */
+  fold?: { members: string[]; application?: string; peers?: boolean };
   /** The recipe, the Kubernetes objects and the servers of a resource. `pinned` ones cannot be closed. */
   parts?: { keys: string[]; state: 'closed' | 'open' | 'pinned' };
-  /** It is set for an entry point and for an absent Recipe, which are not nodes. `by` is the node that refers to it. */
+  /** It is set for an entry point, an absent Recipe and shared settings, which are not nodes. `by` refers to it. */
   reference?: { kind: string; detail: string; by: string };
   /** The number of cards that use a hub. */
   users?: number;
@@ -34,7 +34,16 @@ export interface Link {
   to: string;
   /** The names of the connections between two nodes, unless they only repeat the name of the target. */
   label: string;
+  /** Says how Radial knows a link without a declared edge: from a workload's own address, or from shared settings. */
+  evidence?: Evidence;
+  /** It is true for the link of a workload to shared settings that also have its own address. */
+  mutual?: boolean;
 }
+
+export type Evidence = 'found' | 'shared';
+
+/** The layer of the box of shared settings. */
+export const SETTINGS = 'settings';
 
 export interface Entry {
   key: string;
@@ -53,4 +62,13 @@ export function boxOf({ key, node }: Entry): Box {
 /** Returns the keys of the nodes that a box stands for. */
 export function nodesIn({ key, fold, parts }: Box): string[] {
   return fold?.members ?? (parts?.state === 'closed' ? [key, ...parts.keys] : [key]);
+}
+
+/** Maps the key of each node to the box that stands for it. */
+export function holdersOf(boxes: Box[]): Map<string, Box> {
+  return new Map(boxes.flatMap((box) => nodesIn(box).map((key) => [key, box] as const)));
+}
+
+export function keyOfLink({ from, to }: Pick<Link, 'from' | 'to'>): string {
+  return `${from}\n${to}`;
 }

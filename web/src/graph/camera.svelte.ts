@@ -20,6 +20,11 @@ const READABLE = 0.7;
 const MARGIN = { x: 20, y: 16 };
 const CONTROLS = 36;
 
+/** Reports whether the names of a picture can be read if a space shows all of it. */
+export function fits(picture: Size, space: Size): boolean {
+  return picture.width * READABLE <= space.width && picture.height * READABLE <= space.height;
+}
+
 /** Decides which part of a layout is on the screen. */
 export class Camera {
   viewport: Viewport = $state.raw({ x: 0, y: 0, zoom: 1 });
@@ -82,7 +87,7 @@ export class Camera {
   }
 
   /** The part of the screen that a picture may fill. */
-  private get space(): Size {
+  get space(): Size {
     return { width: this.width - 2 * MARGIN.x, height: this.height - 2 * MARGIN.y - CONTROLS };
   }
 

@@ -1,7 +1,7 @@
 import { keyOf, nameOf } from '../api/client.ts';
 import { DRIFTED, type MarkedNode } from '../api/marks.ts';
-import { clipMiddle } from '../forms/text.ts';
-import { nodesIn, type Box, type Nodes } from './box.ts';
+import { clip, clipMiddle } from '../forms/text.ts';
+import { nodesIn, SETTINGS, type Box, type Nodes } from './box.ts';
 import { healths, severityOf } from './health.ts';
 import { isContainer, layerOf } from './layers.ts';
 import { isPart } from './parts.ts';
@@ -18,6 +18,8 @@ export interface Caption {
   detail: string;
   reason?: string;
   version?: string;
+  /** It is true if a rollout waits for its connections. */
+  held?: boolean;
   /** Drift is a mark only where the health does not say it. */
   marks?: ('drift' | 'plan')[];
 }
@@ -37,8 +39,17 @@ const products = new Map(
   }),
 );
 
+/** The kinds of the types whose names say nothing to a reader, or would be spelt wrongly. */
+const kinds = new Map(Object.entries({ extenders: 'Resource', sqldatabases: 'SQL database' }));
+
+const SHARED_SETTINGS =
+  'Several workloads have these addresses, so Radial knows only that some of them use some of the targets.';
+
 export function captionOf(box: Box, nodes: Nodes): Caption {
-  if (box.reference) return { kind: box.reference.kind, health: '', detail: clipMiddle(box.reference.detail) };
+  if (box.reference) {
+    const reason = box.layer === SETTINGS ? SHARED_SETTINGS : undefined;
+    return { kind: clipMiddle(box.reference.kind), health: '', detail: clipMiddle(box.reference.detail), reason };
+  }
   const members = nodesIn(box)
     .map((key) => nodes.get(key))
     .filter((node) => node !== undefined);
@@ -46,6 +57,7 @@ export function captionOf(box: Box, nodes: Nodes): Caption {
   if (!node) return { kind: layerOf(box.layer).singular, health: '', detail: '' };
   if (box.fold?.application) return captionOfApplication(node, members.slice(1));
   if (box.layer === 'team') return captionOfTeam(members);
+  if (box.fold?.peers) return captionOfPeers(members);
   if (box.fold) return captionOfLayer(box.layer, members);
   if (node.layer === 'environment') return captionOfEnvironment(node, nodes);
   return captionOfNode(node, members.slice(1));
@@ -61,28 +73,46 @@ function captionOfNode(node: MarkedNode, parts: MarkedNode[]): Caption {
   if (node.layer === 'recipe') detail = `for ${nameOf(node.resource)}`;
   if (node.layer === 'application' && node.environment) detail = `in ${nameOf(node.environment)}`;
   return {
-    kind: clipMiddle(kindOf(node)),
+    kind: clipMiddle(kindOf(node, server)),
     health: stopped ? STOPPED : worst.health,
     detail: clipMiddle(detail),
     reason: clipMiddle(worst.reason ?? ''),
     version: clipMiddle(versionOfNode(node, server)),
+    held: node.held,
     marks: marksOf(node),
   };
 }
 
-function kindOf({ layer, owner, type }: MarkedNode): string {
+function kindOf(node: MarkedNode, server?: MarkedNode): string {
+  const { layer, owner, type } = node;
   const { singular } = layerOf(layer);
   if (isContainer(layer) || ['recipe', 'identity', 'grant'].includes(layer)) return singular;
   // The kind of a workload is that of its Kubernetes object, as in "Deployment/web".
   if (layer === 'workload' && owner) return owner.split('/')[0]!;
-  return products.get(keyOf(nameOf(type))) ?? (nameOf(type) || singular);
+  return productOf(node, server) ?? kinds.get(keyOf(nameOf(type))) ?? (spellOut(nameOf(type)) || singular);
 }
 
-function versionOfNode(node: MarkedNode, server = node): string {
+/** Returns the product of a database, from its type or else from the image of its adopted server. */
+function productOf({ type }: MarkedNode, server?: MarkedNode): string | undefined {
+  return products.get(keyOf(nameOf(type))) ?? server?.technology;
+}
+
+/** Turns the name of a type such as secretStores into "Secret store". A kind such as ConfigMap stays as it is. */
+function spellOut(name: string): string {
+  if (!/^[a-z]/.test(name)) return name;
+  const singular = name
+    .replace(/ies$/, 'y')
+    .replace(/(ss|x)es$/, '$1')
+    .replace(/(?<![isu])s$/, '');
+  const words = singular.replace(/(?<=[a-z\d])[A-Z](?=[a-z])/g, (letter) => ` ${letter.toLowerCase()}`);
+  return words[0]!.toUpperCase() + words.slice(1);
+}
+
+function versionOfNode(node: MarkedNode, server?: MarkedNode): string {
   if (node.layer === 'recipe') return sourceOf(node.detail).version;
   // The kind of a database already names its product, so its image needs no name.
-  const image = products.has(keyOf(nameOf(node.type))) && mainImageOf(server);
-  return image ? versionOf(image, '') : mainVersionOf(server);
+  const image = productOf(node, server) && mainImageOf(server ?? node);
+  return image ? versionOf(image, '') : mainVersionOf(server ?? node);
 }
 
 /** Returns the caption of an application that is folded. It has a version if all its workloads have the same. */
@@ -97,6 +127,17 @@ function captionOfApplication(application: MarkedNode, members: MarkedNode[]): C
     reason: clipMiddle(reason),
     version: versions.size === 1 ? clipMiddle([...versions][0]!) : '',
     marks: marksOf(application),
+  };
+}
+
+/** Returns the caption of folded workloads, whose tooltip names them. It has a version if all have the same. */
+function captionOfPeers(members: MarkedNode[]): Caption {
+  const versions = new Set(members.map(mainVersionOf));
+  return {
+    ...captionOfLayer('workload', members),
+    reason: clip(members.map(({ name }) => name).join('\n'), 2000),
+    version: versions.size === 1 ? clipMiddle([...versions][0]!) : '',
+    held: members.some(({ held }) => held),
   };
 }
 

@@ -14,7 +14,9 @@ const THRESHOLDS = [
 export function separateHubs(boxes: Box[], links: Link[]): { boxes: Box[]; links: Link[]; hubLinks: Link[] } {
   const frameOf = new Map(boxes.map(({ key, frame }) => [key, frame]));
   const usersOf = new Map<string, Set<string>>();
-  for (const { from, to } of links) if (from !== to) usersOf.set(to, (usersOf.get(to) ?? new Set()).add(from));
+  for (const { from, to, evidence } of links) {
+    if (from !== to && evidence !== 'shared') usersOf.set(to, (usersOf.get(to) ?? new Set()).add(from));
+  }
   const framesOf = (keys: Set<string>) => new Set([...keys].map((key) => frameOf.get(key)));
 
   const clients = boxes.filter(({ layer, fold }) => layer === 'workload' || fold);
@@ -35,9 +37,12 @@ export function separateHubs(boxes: Box[], links: Link[]): { boxes: Box[]; links
   );
 
   const isHubLink = ({ from, to }: Link) => hubs.get(to)?.has(from) || hubs.get(from)?.has(to);
+  const peers = new Map(boxes.flatMap(({ key, fold }) => (fold?.peers ? [[key, fold.members.length]] : [])));
+  const countUsers = (key: string) =>
+    hubs.has(key) ? [...hubs.get(key)!].reduce((sum, user) => sum + (peers.get(user) ?? 1), 0) : undefined;
   return {
-    boxes: boxes.map((box) => (hubs.has(box.key) ? { ...box, users: hubs.get(box.key)!.size } : box)),
+    boxes: boxes.map((box) => ({ ...box, users: countUsers(box.key) })),
     links: links.filter((link) => !isHubLink(link)),
-    hubLinks: links.filter(isHubLink).map((link) => ({ ...link, label: '' })),
+    hubLinks: links.filter(isHubLink),
   };
 }

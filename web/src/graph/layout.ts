@@ -1,6 +1,6 @@
 import { clipMiddle } from '../forms/text.ts';
 import { arrange, intoCorner, pack, ROW_GAP, type Arrangement, type Route, type Shape } from './arrange.ts';
-import type { Box, Link } from './box.ts';
+import { SETTINGS, type Box, type Link } from './box.ts';
 import { boundsOf, centerOf, type Point, type Rect, type Size } from './geometry.ts';
 import { rankOf } from './layers.ts';
 import type { Picture } from './picture.ts';
@@ -45,7 +45,9 @@ type Item = Size & { key: string; rank: number };
 const ENTRY_RANK = -1;
 
 function rankOfBox({ layer }: Box): number {
-  return layer === 'entry' ? ENTRY_RANK : rankOf(layer === 'team' ? 'application' : layer);
+  if (layer === 'entry') return ENTRY_RANK;
+  if (layer === SETTINGS) return rankOf('workload');
+  return rankOf(layer === 'team' ? 'application' : layer);
 }
 
 function titleWidthOf({ name }: Box): number {
@@ -209,7 +211,7 @@ function moveRoute({ points, label, direction }: Route, by: Point): Route {
   return { points: points.map((point) => move(point, by)), label: label && move(label, by), direction };
 }
 
-function groupBy<T, K>(list: T[], by: (item: T) => K): Map<K, T[]> {
+export function groupBy<T, K>(list: T[], by: (item: T) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>();
   for (const item of list) if (!groups.get(by(item))?.push(item)) groups.set(by(item), [item]);
   return groups;

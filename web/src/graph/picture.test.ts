@@ -80,6 +80,26 @@ test.each([
   expect(pictureOf(byKey([adopted('db'), ...others])).boxes.map(({ key }) => key)).toContain('/server');
 });
 
+test.each([
+  ['Applications.Core/extenders', 'Memcached', 'Memcached'],
+  ['Applications.Core/extenders', undefined, 'Resource'],
+  ['Applications.Core/secretStores', undefined, 'Secret store'],
+  ['My.Company/accessPolicies', undefined, 'Access policy'],
+  ['core/ConfigMap', undefined, 'ConfigMap'],
+])('the card of the type %s with the server %s says "%s"', (type, technology, kind) => {
+  const nodes = byKey([{ ...adopted('db'), type }, workload('server', [], { technology })]);
+  expect(captionsOf(nodes)).toMatchObject([{ kind }]);
+});
+
+test('a link is found unless one of its edges is declared', () => {
+  const edges = (...kinds: string[]) => ({ edges: kinds.map((kind) => ({ to: '/db', kind })) });
+  const clients = [workload('a', [], edges('Found')), workload('b', [], edges('Found', 'Connection', 'Found'))];
+  expect(pictureOf(byKey([...clients, sample('db')])).links.map(({ evidence }) => evidence)).toEqual([
+    'found',
+    undefined,
+  ]);
+});
+
 test('an entry point is one card with its address, and a link to each workload behind it', () => {
   const behind = (name: string, address: string) =>
     workload(name, [], { entryPoints: [{ kind: 'Ingress', namespace: 'shop', name: 'public', addresses: [address] }] });
@@ -228,7 +248,12 @@ test('the cards of applications name their teams, and have an arrow for the edge
   nodes.set('/app-0000/web', { ...web, edges: [{ to: '/app-0001/web', kind: 'Found' }] });
   nodes.set('/app-0000', { ...nodes.get('/app-0000')!, team: 'bank' });
   const { boxes, links } = pictureOf(nodes);
-  expect(links).toContainEqual({ from: 'application /app-0000', to: 'application /app-0001', label: '' });
+  expect(links).toContainEqual({
+    from: 'application /app-0000',
+    to: 'application /app-0001',
+    label: '',
+    evidence: 'found',
+  });
   expect(captionOf(boxes[0]!, nodes).kind).toBe('team bank');
 });
 
@@ -245,12 +270,22 @@ test('hundreds of applications are folded by team, with the arrows between the t
   const picture = pictureOf(nodes);
   expect(picture.boxes.filter(({ layer }) => layer === 'team')).toHaveLength(30);
   expect(membersOf(picture)).toHaveLength(nodes.size - 1);
-  expect(picture.links).toContainEqual({ from: 'team /production t0', to: 'team /production t1', label: '' });
+  expect(picture.links).toContainEqual({
+    from: 'team /production t0',
+    to: 'team /production t1',
+    label: '',
+    evidence: 'found',
+  });
   const { links } = pictureOf(nodes, { unfolded: ['team /production t0'] });
-  expect(links).toContainEqual({ from: 'application /app-0000', to: 'team /production t1', label: '' });
+  expect(links).toContainEqual({
+    from: 'application /app-0000',
+    to: 'team /production t1',
+    label: '',
+    evidence: 'found',
+  });
 });
 
 test('among the folds of layers, applications have the arrows between their members', () => {
   const { links } = pictureOf(company(), { unfolded: ['application', 'application.0', 'application.0.0'] });
-  expect(links).toContainEqual({ from: '/app-0000', to: '/app-0001', label: '' });
+  expect(links).toContainEqual({ from: '/app-0000', to: '/app-0001', label: '', evidence: 'found' });
 });

@@ -1,12 +1,13 @@
 import { keyOf, nameOf } from '../api/client.ts';
-import type { TopologyNode } from '../api/types.gen.ts';
-import { boxOf, nodesIn, type Box, type Entry, type Link, type Nodes } from './box.ts';
+import type { TopologyEdge, TopologyNode } from '../api/types.gen.ts';
+import { boxOf, holdersOf, type Box, type Entry, type Evidence, type Link, type Nodes } from './box.ts';
 import { foldApplications, foldingOf, foldLayers, foldTeams, type Folding, type Framed } from './folds.ts';
 import { separateHubs } from './hubs.ts';
 import { isContainer, rankOf } from './layers.ts';
 import { foldParts } from './parts.ts';
 import { withPlaces } from './places.ts';
 import { referencesOf } from './references.ts';
+import { isDrawnAsSettings, settingsOf } from './settings.ts';
 
 /** What is drawn for a topology. It has no health, so it remains valid when only health changes. */
 export interface Picture extends Framed {
@@ -35,6 +36,8 @@ const STRUCTURE = [
   'team',
   'cluster',
   'namespace',
+  'technology',
+  'outline',
 ] as const;
 
 /** Reports whether two topologies have the same picture. */
@@ -67,20 +70,24 @@ export function pictureOf(nodes: Nodes, { unfolded = [], revealed = [], subject 
   boxes = withPlaces(boxes, nodes, subject);
 
   const references = referencesOf(boxes, nodes);
-  const links = [...references.links, ...linksOf(boxes, entries, nodes, folding)];
-  return { ...separateHubs([...references.boxes, ...boxes], links), frames, folding };
+  const settings = settingsOf(boxes, nodes);
+  const links = [...references.links, ...linksOf(boxes, entries, nodes, folding), ...settings.links];
+  return { ...separateHubs([...references.boxes, ...boxes, ...settings.boxes], links), frames, folding };
 }
 
 /** Returns one link for all edges between two boxes. */
 function linksOf(boxes: Box[], entries: Entry[], nodes: Nodes, folding: Folding): Link[] {
-  const holders = new Map<string, Box>();
-  for (const box of boxes) for (const key of nodesIn(box)) holders.set(key, box);
+  const holders = holdersOf(boxes);
   const links = new Map<Box, Map<Box, Link>>();
-  const linkBetween = (from: Box, to: Box) => {
+  const linkBetween = (from: Box, to: Box, edge: TopologyEdge) => {
     if (!links.has(from)) links.set(from, new Map());
     const targets = links.get(from)!;
-    if (!targets.has(to)) targets.set(to, { from: from.key, to: to.key, label: '' });
-    return targets.get(to)!;
+    const evidence = evidenceOf(edge);
+    if (!targets.has(to)) targets.set(to, { from: from.key, to: to.key, label: '', evidence });
+    const link = targets.get(to)!;
+    // A link is as certain as the most certain of its edges.
+    if (link.evidence && evidence !== 'shared') link.evidence = evidence;
+    return link;
   };
   // Among the folds of layers, applications do not contain their members, so they get the edges of those as well.
   const linksApplications = folding === 'layers' && boxes.filter(({ layer }) => layer === 'application').length > 1;
@@ -92,16 +99,22 @@ function linksOf(boxes: Box[], entries: Entry[], nodes: Nodes, folding: Folding)
       const to = holders.get(target);
       if (linksApplications) {
         const [user, used] = [node, nodes.get(target)].map((end) => holders.get(keyOf(end?.application)));
-        if (user && used && user !== used) linkBetween(user, used);
+        if (user && used && user !== used) linkBetween(user, used, edge);
       }
       const isInner = from === to && (from?.key !== key || target !== key);
       if (!from || !to || isInner) continue;
-      const link = linkBetween(from, to);
+      if (edge.shared && folding !== 'layers' && isDrawnAsSettings(from)) continue;
+      const link = linkBetween(from, to, edge);
       if (!edge.name || from.fold || to.fold || repeats(edge.name, `${to.name} ${nodes.get(target)!.name}`)) continue;
       link.label += (link.label && ', ') + edge.name;
     }
   }
   return [...links.values()].flatMap((targets) => [...targets.values()]);
+}
+
+function evidenceOf({ kind, shared }: TopologyEdge): Evidence | undefined {
+  if (shared) return 'shared';
+  return kind === 'Found' ? 'found' : undefined;
 }
 
 /** These words of a connection's name say nothing about its target. */

@@ -1,8 +1,8 @@
 // This file adds the cards of what nodes only refer to: the entry points of their traffic, and absent Recipes.
 import { keyOf, nameOf } from '../api/client.ts';
-import { nodesIn, type Box, type Link, type Nodes } from './box.ts';
+import { keyOfLink, nodesIn, type Box, type Link, type Nodes } from './box.ts';
 
-/** Matches the id of a Recipe that has no resource. Its node is absent if it is missing, and for a team's members. */
+/** Matches the id of a Recipe that has no resource. Its node is absent if it is missing, or in another team's namespace. */
 const RECIPE = /^\/planes\/kubernetes\/.*\/radapp\.io\/recipe\/[^/]+$/;
 
 /** Returns the cards that the given cards refer to, and their links. Each is in the frame of the first that does. */
@@ -10,7 +10,7 @@ export function referencesOf(cards: Box[], nodes: Nodes): { boxes: Box[]; links:
   const boxes = new Map<string, Box>();
   const addressesOf = new Map<string, Set<string>>();
   const links = new Map<string, Link>();
-  const link = (from: string, to: string) => links.set(`${from}\n${to}`, { from, to, label: '' });
+  const link = (from: string, to: string) => links.set(keyOfLink({ from, to }), { from, to, label: '' });
   const add = (box: Box) => boxes.has(box.key) || boxes.set(box.key, box);
 
   for (const card of cards.filter(({ fold }) => !fold)) {

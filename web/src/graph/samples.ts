@@ -124,3 +124,26 @@ export function microservices(): TopologyNode[] {
   );
   return [sample('tickets', [], { layer: 'application' }), ...workloads, ...recipes];
 }
+
+/**
+ * Returns the application /social: services that all have one file with the addresses of each other and of the
+ * databases. Only the gateway, which calls the first service, and the client of the first database know their targets.
+ */
+export function sharingServices(services: number, databases: number): TopologyNode[] {
+  const where = { application: '/social', layer: 'workload', cluster: 'local', namespace: 'social' };
+  const add = (name: string, fields: Partial<TopologyNode>) =>
+    sample(name, [], { ...where, owner: `Deployment/${name}`, ...fields });
+  const numbered = (prefix: string, length: number) =>
+    Array.from({ length }, (_, i) => `${prefix}-${String(i).padStart(2, '0')}`);
+  const [holders, servers] = [numbered('service', services), numbered('db', databases)];
+  const shared = { id: '1', name: 'file config.json' };
+  const edgesOf = (name: string) =>
+    [...holders, ...servers].flatMap((to) => (to === name ? [] : { to: `/${to}`, kind: 'Found', shared }));
+  return [
+    sample('social', [], { layer: 'application' }),
+    add('gateway', { edges: [{ to: `/${holders[0]}`, kind: 'Found' }] }),
+    add('backup', { edges: [{ to: `/${servers[0]}`, kind: 'Connection' }] }),
+    ...holders.map((name) => add(name, { edges: edgesOf(name) })),
+    ...servers.map((name) => add(name, { technology: 'MongoDB' })),
+  ];
+}

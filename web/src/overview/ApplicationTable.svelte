@@ -1,7 +1,6 @@
 <!-- @component Lists the applications of one environment, each with its health, its versions and its problems. -->
 <script lang="ts">
   import Health from '../components/Health.svelte';
-  import Name from '../components/Name.svelte';
   import Time from '../components/Time.svelte';
   import { clip } from '../forms/text.ts';
   import { lastBackupOf, marksOf, type Application } from './applications.ts';
@@ -10,14 +9,17 @@
   import Problems from './Problems.svelte';
   import Versions from './Versions.svelte';
 
+  const MAX_RESOURCES = 3;
+
   let { label, applications }: { label: string; applications: Application[] } = $props();
 
   // Names are unique only within a resource group.
   const namesakes = $derived(Map.groupBy(applications, ({ name }) => name));
 
   function resourcesOf({ members }: Application): string {
-    const names = members.flatMap(({ layer, name }) => (layer === 'resource' ? name : []));
-    return clip(names.sort().join(', '));
+    const names = members.flatMap(({ layer, name }) => (layer === 'resource' ? clip(name) : [])).sort();
+    const more = names.length - MAX_RESOURCES;
+    return names.slice(0, MAX_RESOURCES).join(', ') + (more > 0 ? ` and ${more} more` : '');
   }
 </script>
 
@@ -36,7 +38,7 @@
       {const lastBackup = $derived(lastBackupOf(application))}
       <tr>
         <th scope="row">
-          <a href={linkTo(application)} class={{ outside: !node }} title={clip(name)}><Name text={clip(name)} /></a>
+          <a href={linkTo(application)} class={{ outside: !node }}>{clip(name)}</a>
           {#if namesakes.get(name)!.length > 1}<small class="muted">in group {node?.group}</small>{/if}
           {#if node?.team && node.team !== name}<small class="muted">team {node.team}</small>{/if}
         </th>
@@ -66,6 +68,7 @@
   a {
     display: block;
     font-weight: 600;
+    overflow-wrap: anywhere;
   }
   .outside,
   small {
@@ -75,10 +78,8 @@
     gap: 2px 16px;
   }
   td.resources {
-    overflow: hidden;
     font-size: 13px;
-    text-overflow: ellipsis;
-    white-space: nowrap;
+    overflow-wrap: anywhere;
   }
   .title {
     width: 18%;

@@ -5,6 +5,7 @@
   import Paged from '../components/Paged.svelte';
   import Time from '../components/Time.svelte';
   import { clip } from '../forms/text.ts';
+  import { isOwn, isShared } from '../graph/path.ts';
   import { mainVersionOf } from '../graph/versions.ts';
   import { address } from '../shell/address.svelte.ts';
   import { usesOf, type Nodes } from './filter.ts';
@@ -23,13 +24,14 @@
   const rows = $derived(groupedRows(nodes, by, graph.nodes));
 </script>
 
-{#snippet links(label: string, keys: string[])}
-  <td data-label={keys.length ? label : undefined}>
+{#snippet links(label: string, keys: string[], possible: number)}
+  <td data-label={keys.length || possible ? label : undefined}>
     {#each keys.slice(0, LINKS) as key (key)}
       {const used = $derived(graph.nodes.get(key))}
       <div class="link"><NodeLink id={key} /> <small class="muted">{used && nameOf(kindOf(used))}</small></div>
     {/each}
     {#if keys.length > LINKS}<small class="muted">and {keys.length - LINKS} more</small>{/if}
+    {#if possible}<small class="muted">{possible} possible, by shared settings</small>{/if}
   </td>
 {/snippet}
 
@@ -80,8 +82,12 @@
                   {nameOf(node.application)}
                   <small class="muted">{[node.cluster, node.namespace].filter(Boolean).join(' / ')}</small>
                 </td>
-                {@render links('Uses', usesOf(node))}
-                {@render links('Used by', [...new Set(graph.users.get(key))])}
+                {@render links('Uses', usesOf(node, isOwn), usesOf(node, isShared).length)}
+                {@render links(
+                  'Used by',
+                  [...new Set(graph.users.get(key))],
+                  new Set(graph.possibleUsers.get(key)).size,
+                )}
               </tr>
             {/each}
           </tbody>

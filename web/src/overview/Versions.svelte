@@ -23,7 +23,7 @@
         peers.some((peer) => peer.name === node.name && mainImageOf(peer)?.image !== main?.image),
       )}
       <li title={clip(imagesOf(node).join('\n'), 1000)}>
-        {clipMiddle(node.name, 28)}
+        {clipMiddle(node.name, 63)}
         <!-- Another container is shown only while its image changes. -->
         {#each node.images?.filter((image) => image === main || image.earlier) ?? [] as image, i (i)}
           <code class={{ busy: image.earlier, differs }}>{clipMiddle(versionOf(image, node.name), 60)}</code>

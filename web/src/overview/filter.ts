@@ -1,7 +1,7 @@
 import { keyOf } from '../api/client.ts';
 import type { MarkedNode } from '../api/marks.ts';
 import type { TopologyNode } from '../api/types.gen.ts';
-import { usersOf } from '../graph/path.ts';
+import { withClients, type EdgeFilter } from '../graph/path.ts';
 import { imagesOf } from '../graph/versions.ts';
 
 export type Nodes = ReadonlyMap<string, MarkedNode>;
@@ -48,11 +48,9 @@ export function filterNodes(nodes: Nodes, filters: Filters): Filtered {
     scope = pick(scope, new Set([...reachable(nodes, members), ...neighbours]));
   }
   const matching = keysWhere(scope, predicate(filters));
-  const shown = new Set(matching);
-  if (!filters.layer) {
-    const users = usersOf(scope);
-    for (const key of shown) for (const user of users.get(key) ?? []) shown.add(user);
-    if (filters.text) for (const key of matching) for (const used of usesOf(nodes.get(key))) shown.add(used);
+  const shown = filters.layer ? new Set(matching) : withClients(scope, matching);
+  if (filters.text && !filters.layer) {
+    for (const key of matching) for (const used of usesOf(nodes.get(key))) shown.add(used);
   }
   for (const key of shown) {
     const node = nodes.get(key);
@@ -77,9 +75,9 @@ function predicate({ cluster, health, layer, type, text = '' }: Filters): (node:
     (!words.length || hasWords(node));
 }
 
-/** Returns the keys that a node's edges lead to, each once. */
-export function usesOf(node: TopologyNode | undefined): string[] {
-  return [...new Set(node?.edges?.map((edge) => keyOf(edge.to)))];
+/** Returns the keys that a node's accepted edges lead to, each once. */
+export function usesOf(node: TopologyNode | undefined, accept: EdgeFilter = () => true): string[] {
+  return [...new Set(node?.edges?.filter(accept).map((edge) => keyOf(edge.to)))];
 }
 
 /** Returns the keys that a node's declared edges lead to. A found edge only informs, and passes no failure on. */

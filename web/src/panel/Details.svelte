@@ -16,6 +16,7 @@
   import NodeLink from '../overview/NodeLink.svelte';
   import { kindOf } from '../overview/rows.ts';
   import { api } from '../shell/session.svelte.ts';
+  import Addresses from './Addresses.svelte';
   import Causes from './Causes.svelte';
   import Clients from './Clients.svelte';
   import Database from './Database.svelte';
@@ -29,6 +30,7 @@
   import Neighbours from './Neighbours.svelte';
   import Operations from './Operations.svelte';
   import Properties from './Properties.svelte';
+  import Uses from './Uses.svelte';
 
   /** `onexplained` reports whether the explanation, which looks at more than health does, has found nothing wrong. */
   let { node, onexplained }: { node: TopologyNode; onexplained: (ready: boolean) => void } = $props();
@@ -153,8 +155,8 @@
     </ul>
   </section>
 {/if}
-<Neighbours title="Uses" team={node.team} entries={node.edges?.filter(({ kind }) => kind !== 'Output') ?? []} />
-{#if node.incomplete}<p class="notice">It may use more than is listed. {node.incomplete}</p>{/if}
+<Uses {node} />
+{#if node.layer === 'application' || (isResource && node.layer === 'workload' && node.owner)}<Addresses {node} />{/if}
 {#each Map.groupBy(outputs, ({ to }) => graph.nodes.get(keyOf(to))?.layer ?? 'object') as [layer, entries] (layer)}
   <Neighbours title={layerOf(layer).title} {entries} />
 {/each}

@@ -1,4 +1,4 @@
-<!-- @component A titled list of nodes with their health. It is left out if it is empty. -->
+<!-- @component A titled list of nodes with their health. It is left out if it is empty and has no note. -->
 <script lang="ts">
   import { keyOf, nameOf } from '../api/client.ts';
   import Health from '../components/Health.svelte';
@@ -6,19 +6,21 @@
   import NodeLink from '../overview/NodeLink.svelte';
   import { kindOf } from '../overview/rows.ts';
 
-  /** `team` is that of the node whose neighbours these are. Only other teams are named. */
-  let {
-    title,
-    entries,
-    team,
-  }: { team?: string; title: string; entries: { to: string; name?: string; kind?: string; foundIn?: string }[] } =
-    $props();
+  interface Props {
+    title: string;
+    entries: { to: string; name?: string; kind?: string; foundIn?: string }[];
+    /** The team of the node whose neighbours these are. Only other teams are named. */
+    team?: string;
+    note?: string;
+  }
+  let { title, entries, team, note }: Props = $props();
   let limit = $state(10);
 </script>
 
-{#if entries.length}
+{#if entries.length || note}
   <section aria-label={title}>
     <h3>{title}</h3>
+    {#if note}<p class="muted">{note}</p>{/if}
     <ul class="entries">
       {#each entries.slice(0, limit) as { to, name, kind, foundIn }, i (i)}
         {const node = $derived(graph.nodes.get(keyOf(to)))}

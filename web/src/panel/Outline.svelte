@@ -3,7 +3,7 @@
   import type { TopologyNode } from '../api/types.gen.ts';
   import Clients from './Clients.svelte';
   import Facts from './Facts.svelte';
-  import Neighbours from './Neighbours.svelte';
+  import Uses from './Uses.svelte';
 
   let { node }: { node: TopologyNode } = $props();
 </script>
@@ -12,6 +12,5 @@
   You may see its names, its team, its edges and its health. Ask {node.team ? `team ${node.team}` : 'its owner'} for the rest.
 </p>
 {#if node.layer !== 'environment'}<Clients {node} />{/if}
-<Neighbours title="Uses" team={node.team} entries={node.edges ?? []} />
-{#if node.incomplete}<p class="notice">It may use more than is listed. {node.incomplete}</p>{/if}
+<Uses {node} />
 <Facts {node} />
