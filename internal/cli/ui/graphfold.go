@@ -49,11 +49,16 @@ func foldDense(rows []*treeRow) []*treeRow {
 	return shown
 }
 
-// linesOf estimates the lines of a section's table.
+// linesOf estimates the lines of a section's table. It takes the first edge to each row for a branch.
 func linesOf(rows []*treeRow) (lines int) {
+	reached := map[*treeRow]bool{}
 	for _, r := range rows {
 		var names []string
 		for _, e := range r.edges {
+			if r.mayBranch(e) && !reached[e.to] {
+				reached[e.to] = true
+				continue
+			}
 			names = append(names, r.target(e))
 		}
 		lines += len(wrapNames(names, usesWidth))

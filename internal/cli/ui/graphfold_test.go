@@ -99,7 +99,7 @@ func TestUnresolvedAddressIsListedOnceWithItsWorkloads(t *testing.T) {
 	})
 
 	const want = `
-These addresses lead to nothing that Radial knows and that you may read:
+Unresolved addresses, whose targets may be another team's, not adopted, or missing:
   pg.data.svc:5432, in the settings of api and 1 more
   workload:data/x, in the settings of web
 `

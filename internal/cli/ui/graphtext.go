@@ -309,7 +309,7 @@ func unresolvedText(addresses []arm.UnresolvedAddress) string {
 	}
 
 	var b strings.Builder
-	b.WriteString("\nThese addresses lead to nothing that Radial knows and that you may read:\n")
+	b.WriteString("\nUnresolved addresses, whose targets may be another team's, not adopted, or missing:\n")
 	for _, text := range slices.Sorted(maps.Keys(holders)) {
 		Layoutf(&b, "  %s, in the settings of %s\n", text, andMore(NameFromID(holders[text][0]), len(holders[text])-1))
 	}
