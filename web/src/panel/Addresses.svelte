@@ -57,7 +57,7 @@
   {@render section(
     'Unresolved addresses',
     list.value.unresolved,
-    'They lead to nothing that Radial knows and that you may read.',
+    "Their targets may be another team's, not adopted, or missing.",
   )}
   {@render section('External hosts', list.value.externalHosts)}
   {#if list.value.findingOff?.some((other) => keyOf(other) === keyOf(id))}
