@@ -26,7 +26,8 @@ func wantTree(t *testing.T, nodes []arm.GraphResource, want string) {
 }
 
 func TestTreeHasSharedSettingsOnceAndATargetBelowItsOwnClient(t *testing.T) {
-	const geo, rate, db, cache = "shop/Deployment/geo", "shop/Deployment/rate", "shop/Recipe/db", "shop/Recipe/cache"
+	const geo, rate = "shop/Deployment/geo", "shop/Deployment/rate"
+	const db, cache = "shop/Recipe/db", "shop/Recipe/cache"
 	user := sharing("shop/Deployment/user", geo, rate, cache)
 	user.Connections = append(user.Connections, adopted("shop/Deployment/user", "", "", db+"*").Connections...)
 

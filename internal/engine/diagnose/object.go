@@ -182,7 +182,10 @@ func (q *inquiry) isPairedHidden(ctx context.Context, resource string) bool {
 		return false
 	}
 	allowed, err := q.mayRead(ctx, id)
-	return err == nil && !allowed
+	if err != nil {
+		return false // The attempt to follow it reports the error.
+	}
+	return !allowed
 }
 
 // followPaired examines the resource that the status of a Recipe or a workload names, or returns nil if it names none.

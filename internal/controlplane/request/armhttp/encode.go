@@ -44,27 +44,7 @@ func appendNode(b []byte, n *wire.GraphResource) []byte {
 	b = document.AppendString(append(b, `,"name":`...), n.Name)
 	b = document.AppendString(append(b, `,"type":`...), n.Type)
 	b = document.AppendString(append(b, `,"provisioningState":`...), n.ProvisioningState)
-	b = document.AppendList(append(b, `,"connections":`...), n.Connections, func(b []byte, c *wire.GraphConnection) []byte {
-		b = document.AppendString(append(b, `{"id":`...), c.ID)
-		b = document.AppendString(append(b, `,"direction":`...), c.Direction)
-		if c.Kind != "" {
-			b = document.AppendString(append(b, `,"kind":`...), c.Kind)
-		}
-		if c.Name != "" {
-			b = document.AppendString(append(b, `,"name":`...), c.Name)
-		}
-		if c.FoundIn != "" {
-			b = document.AppendString(append(b, `,"foundIn":`...), c.FoundIn)
-		}
-		if !c.Shared.IsZero() {
-			b = document.AppendString(append(b, `,"shared":{"id":`...), c.Shared.ID)
-			if c.Shared.Name != "" {
-				b = document.AppendString(append(b, `,"name":`...), c.Shared.Name)
-			}
-			b = append(b, '}')
-		}
-		return append(b, '}')
-	})
+	b = document.AppendList(append(b, `,"connections":`...), n.Connections, appendConnection)
 	b = document.AppendList(append(b, `,"outputResources":`...), n.OutputResources, func(b []byte, o *wire.GraphOutput) []byte {
 		b = document.AppendString(append(b, `{"id":`...), o.ID)
 		b = document.AppendString(append(b, `,"type":`...), o.Type)
@@ -98,6 +78,28 @@ func appendNode(b []byte, n *wire.GraphResource) []byte {
 		if field[1] != "" {
 			b = document.AppendString(append(b, field[0]...), field[1])
 		}
+	}
+	return append(b, '}')
+}
+
+func appendConnection(b []byte, c *wire.GraphConnection) []byte {
+	b = document.AppendString(append(b, `{"id":`...), c.ID)
+	b = document.AppendString(append(b, `,"direction":`...), c.Direction)
+	if c.Kind != "" {
+		b = document.AppendString(append(b, `,"kind":`...), c.Kind)
+	}
+	if c.Name != "" {
+		b = document.AppendString(append(b, `,"name":`...), c.Name)
+	}
+	if c.FoundIn != "" {
+		b = document.AppendString(append(b, `,"foundIn":`...), c.FoundIn)
+	}
+	if !c.Shared.IsZero() {
+		b = document.AppendString(append(b, `,"shared":{"id":`...), c.Shared.ID)
+		if c.Shared.Name != "" {
+			b = document.AppendString(append(b, `,"name":`...), c.Shared.Name)
+		}
+		b = append(b, '}')
 	}
 	return append(b, '}')
 }
