@@ -63,6 +63,8 @@
         A new registration of a bundled database now locks `image` and `backupImage` under any name, and in `recipe-pack create --recipe`.
         Existing ones gain no lock, so check them with `radial recipe show`. [Merge this version](guides/adapt-a-recipe.md#merge-a-later-version)
         into your copies of bundled recipes, in which a setting such as `30s` may have become 0.
+    - topic: scripts
+      text: >-
         A team's members now see the Recipes and workloads of their namespace that the server has refused. Their application is then
         `Failed` or `Degraded` as it is for an administrator, so a member's `radial wait` can exit with 1 where it waited or succeeded.
 
