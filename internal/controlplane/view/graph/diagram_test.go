@@ -30,7 +30,9 @@ func TestDiagramsEscapeEveryLabel(t *testing.T) {
 }
 
 func TestDiagramDrawsSharedSettingsOnce(t *testing.T) {
-	id := func(name string) string { return core.GroupID("g").Resource("Applications.Core/containers", name).String() }
+	id := func(name string) string {
+		return core.GroupID("g").Resource("Applications.Core/containers", name).String()
+	}
 	var nodes []arm.GraphResource
 	for _, name := range []string{"a", "b", "c"} {
 		n := arm.GraphResource{ID: id(name)}
