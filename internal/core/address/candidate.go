@@ -90,7 +90,7 @@ func (r *Reference) Candidate() Candidate {
 
 	c.public = !r.Setting.Secret() && !r.isConfined()
 	isAddress := r.Scheme != "" || r.Database != "" || r.isNamed() || mayNameService(r.Setting.Name)
-	c.external = c.public && isAddress && isExternal(r.Host) && r.MayBeServer(true)
+	c.external = c.public && isAddress && isExternal(r.Host) && r.suggestsAddress(true)
 	c.definite = c.public && c.inbound == "" && c.need < needsPort && !isExternal(r.Host) && r.isDefinite()
 	c.publicPort = c.public && !r.mention.portGuessed
 	return c

@@ -85,8 +85,12 @@ func (r *Reference) isConfined() bool {
 }
 
 // MayBeServer reports whether the name and the value of a reference that names no Service suggest an address. servicesKnown says
-// whether there were Services to look among.
+// whether there were Services to look among. The items of a list are no servers of their own, because the whole value stands for them.
 func (r *Reference) MayBeServer(servicesKnown bool) bool {
+	return !r.mention.isItem && r.suggestsAddress(servicesKnown)
+}
+
+func (r *Reference) suggestsAddress(servicesKnown bool) bool {
 	switch {
 	case r.mention.serviceOnly, r.Setting.Confined, r.isDoubtful(), inboundName().MatchString(r.Setting.Name):
 		return false

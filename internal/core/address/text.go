@@ -1,6 +1,7 @@
 package address
 
 import (
+	"slices"
 	"strings"
 	"sync"
 
@@ -26,6 +27,8 @@ var (
 	atSignAfter = lazyregexp.New(`^\S*@`)
 	wordAfter   = lazyregexp.New(`^ +[a-zA-Z]+(?:\s|$)`)
 	portAfter   = lazyregexp.New(`^\s+(\d{2,5})\b`)
+	// passwordAfter matches the rest of a password whose commas make it look like a list.
+	passwordAfter = lazyregexp.New(`^,[^\s"'=]*@`)
 	// keyBefore matches a key, its separator and the earlier items of a list, and itemsBefore such items alone.
 	keyBefore   = lazyregexp.New(`([\w.-]+)["']?(\s*[:=]\s*|\s+)[\s"'\[]*(?:[\w.:/-]+["']?\s*,[\s"']*)*$`)
 	itemsBefore = lazyregexp.New(`^\s*(?:- )?[\s"'\[]*(?:[\w.:/-]+["']?\s*,[\s"']*)*$`)
@@ -56,7 +59,9 @@ type mention struct {
 	portGuessed bool
 	// uncertain means that its place in the text does not show it to be a whole host, whatever its key is.
 	uncertain bool
-	list      List
+	// isItem means that it is one of the results of [listItems].
+	isItem bool
+	list   List
 }
 
 // mentions returns the possible addresses inside the value of a setting, except for those in comment lines.
@@ -66,9 +71,10 @@ func mentions(s Setting, afford Budget) (all []mention) {
 	}
 	whole := Parse(s.Value)
 
-	// The parts of a secret count only if they name a Service. So do those of an address, which may contain a password.
+	// The parts of a secret count only if they name a Service. So do those of an address, which may contain a password, unless they
+	// are the items of a list.
+	isSecret := s.Secret() || sensitiveName().MatchString(s.Name)
 	isAddress := s.Name != "" && (whole.Scheme != "" || whole.Host != "")
-	confined := s.Secret() || sensitiveName().MatchString(s.Name) || isAddress
 
 	t := &textScan{lines: strings.Split(plainText(s.Value), "\n"), listKey: s.Name, hints: map[string]bool{}, afford: afford}
 	t.inCode = isCode(s.Key)
@@ -78,12 +84,16 @@ func mentions(s Setting, afford Budget) (all []mention) {
 		}
 	}
 
-	all = append(clientCalls(s.Value), t.found...)
+	if isAddress {
+		t.items = listItems(s)
+	}
+
+	all = slices.Concat(clientCalls(s.Value), t.found, t.items)
 	upstreams := upstreamsIn(s.Value)
 	for i := range all {
 		m := &all[i]
 		m.Place, m.list = s.Place, s.list()
-		m.Embedded, m.Confined = true, confined
+		m.Embedded, m.Confined = true, isSecret || (isAddress && !m.isItem)
 		if len(upstreams) > 0 && upstreams[Parse(m.Value).Host] {
 			m.uncertain = true
 		}
@@ -114,6 +124,8 @@ type textScan struct {
 	// hints caches the results of isHint.
 	hints map[string]bool
 	found []mention
+	// items are those of the lists that begin with a URL.
+	items []mention
 	// hosts are the mentions with a key such as REDIS_HOST, which means the same anywhere in the text.
 	hosts []Setting
 }
@@ -125,7 +137,11 @@ func (t *textScan) scanLine(i int) {
 			return
 		}
 		key, _ := keyOf(line[:at[0]], t.listKey)
-		t.add(mention{Setting: Setting{Name: key, Value: strings.TrimRight(line[at[0]:at[1]], `,;)]}\`)}}, i, at[0])
+		url := Setting{Name: key, Value: strings.TrimRight(line[at[0]:at[1]], `,;)]}\`)}
+		t.add(mention{Setting: url}, i, at[0])
+		if items := listItems(url); items != nil && !atSignAfter().MatchString(line[at[1]:min(at[1]+maxValue, len(line))]) {
+			t.items = append(t.items, items...)
+		}
 	}
 
 	hintedUntil := -1
@@ -232,7 +248,8 @@ func (t *textScan) hostAt(line string, at []int) mention {
 	}
 
 	key, assigned := keyOf(before, t.listKey)
-	named, inURL := namesHost(key), strings.Contains(word, "://")
+	named := namesHost(key)
+	inURL := strings.Contains(word, "://") || (!strings.Contains(word, "@") && passwordAfter().MatchString(after))
 	m := mention{Setting: Setting{Name: key, Value: value}, serviceOnly: true, uncertain: isPart || inURL}
 	if hasPort || (assigned && named && !strings.HasPrefix(after, ":")) {
 		m.serviceOnly = !strings.Contains(host, ".") || inURL
