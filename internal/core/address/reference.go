@@ -59,8 +59,9 @@ func find(groups [][]Setting, skip func(Setting) bool, afford Budget) iter.Seq[R
 			}
 		}
 
+		upstreams := upstreamsIn(searched...)
 		for _, s := range searched {
-			for _, m := range mentions(s, afford) {
+			for _, m := range mentions(s, upstreams, afford) {
 				if !offer(m) {
 					return
 				}

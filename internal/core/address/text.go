@@ -13,6 +13,9 @@ import (
 // maxContext is the number of bytes before an address in which its key is looked for.
 const maxContext = 300
 
+// passKey replaces the name of a directive such as proxy_pass, which would otherwise be taken for that of a password.
+const passKey = "upstream"
+
 // hostCommands are the programs whose first operand is a host.
 const hostCommands = `nslookup|dig|ping|curl|wget|nc|telnet`
 
@@ -41,10 +44,13 @@ var (
 	singleAddress = lazyregexp.New(`^\s*(?:[a-z]+://[a-z0-9.-]+(?::\d+)?(?:/[\w/-]*)?|[a-zA-Z0-9.-]+(?::\d+)?)\s*$`)
 	// upstreamBlock matches the start of a group of servers of NGINX, whose name is no host.
 	upstreamBlock = lazyregexp.New(`\bupstream\s+([\w.-]+)\s*\{`)
-	xmlComment    = lazyregexp.New(`(?s)<!--.*?-->`)
-	xmlElement    = lazyregexp.New(`<([\w.:-]+)([^<>]*)>\s*([^<>\s]+)\s*</[\w.:-]+>`)
-	xmlProperty   = lazyregexp.New(`\b(?:name|key)="([\w.:-]+)"\s+value=`)
-	unescaper     = strings.NewReplacer(`\:`, ":", `\=`, "=", `\/`, "/")
+	// passDirective matches a directive of NGINX that has a URL or a port. The groups are the text before and after its name.
+	passDirective = lazyregexp.New(
+		`(?m)((?:^|[{};])[ \t]*)(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass([ \t]+["']?(?:[a-z]+://[^\s;]+|[\w.-]+:\d+["']?)\s*;)`)
+	xmlComment  = lazyregexp.New(`(?s)<!--.*?-->`)
+	xmlElement  = lazyregexp.New(`<([\w.:-]+)([^<>]*)>\s*([^<>\s]+)\s*</[\w.:-]+>`)
+	xmlProperty = lazyregexp.New(`\b(?:name|key)="([\w.:-]+)"\s+value=`)
+	unescaper   = strings.NewReplacer(`\:`, ":", `\=`, "=", `\/`, "/")
 )
 
 // mention is a possible address in a setting or a text.
@@ -64,8 +70,9 @@ type mention struct {
 	list   List
 }
 
-// mentions returns the possible addresses inside the value of a setting, except for those in comment lines.
-func mentions(s Setting, afford Budget) (all []mention) {
+// mentions returns the possible addresses inside the value of a setting, except for those in comment lines. upstreams is the
+// result of [upstreamsIn] for all settings of the workload.
+func mentions(s Setting, upstreams map[string]bool, afford Budget) (all []mention) {
 	if s.Value == "" || (s.Name != "" && singleAddress().MatchString(s.Value)) {
 		return nil // It has no parts.
 	}
@@ -89,27 +96,30 @@ func mentions(s Setting, afford Budget) (all []mention) {
 	}
 
 	all = slices.Concat(clientCalls(s.Value), t.found, t.items)
-	upstreams := upstreamsIn(s.Value)
+	ownUpstreams := upstreamsIn(s)
 	for i := range all {
 		m := &all[i]
 		m.Place, m.list = s.Place, s.list()
 		m.Embedded, m.Confined = true, isSecret || (isAddress && !m.isItem)
-		if len(upstreams) > 0 && upstreams[Parse(m.Value).Host] {
-			m.uncertain = true
+		if len(upstreams) > 0 && m.Name != "server" { // A server may have the name of its group.
+			host := Parse(m.Value).Host
+			m.uncertain = m.uncertain || ownUpstreams[host]
+			m.Confined = m.Confined || (m.Name == passKey && upstreams[host])
 		}
 	}
 	return all
 }
 
-// upstreamsIn returns the names of the groups of servers that a text declares.
-func upstreamsIn(text string) map[string]bool {
-	if !strings.Contains(text, "upstream") {
-		return nil
-	}
-
+// upstreamsIn returns the names of the groups of servers that some settings declare.
+func upstreamsIn(settings ...Setting) map[string]bool {
 	names := map[string]bool{}
-	for _, m := range upstreamBlock().FindAllStringSubmatch(text, -1) {
-		names[strings.ToLower(m[1])] = true
+	for _, s := range settings {
+		if !strings.Contains(s.Value, "upstream") {
+			continue
+		}
+		for _, m := range upstreamBlock().FindAllStringSubmatch(s.Value, -1) {
+			names[strings.ToLower(m[1])] = true
+		}
 	}
 	return names
 }
@@ -198,8 +208,11 @@ func mayBeHost(line string, at []int, hinted bool) bool {
 	return hinted || inURL || at[4] >= 0 || strings.Contains(host, ".svc") || portAfter().MatchString(line[at[1]:])
 }
 
-// plainText removes the escapes of Java's properties and of JSON, and rewrites the elements of XML as key="value".
+// plainText removes the escapes of Java's properties and of JSON, rewrites the elements of XML as key="value", and applies passKey.
 func plainText(text string) string {
+	if strings.Contains(text, "_pass") {
+		text = passDirective().ReplaceAllString(text, "${1}"+passKey+"${2}")
+	}
 	if strings.Contains(text, "</") || strings.Contains(text, "/>") {
 		text = xmlElement().ReplaceAllString(xmlComment().ReplaceAllString(text, ""), `${1}="${3}"${2} `)
 		text = xmlProperty().ReplaceAllString(text, "${1}=")
@@ -228,7 +241,8 @@ func keyOf(before, listKey string) (key string, assigned bool) {
 func (t *textScan) hostAt(line string, at []int) mention {
 	before, after := line[max(at[0]-maxContext, 0):at[0]], line[at[1]:min(at[1]+maxValue, len(line))]
 	host, value := line[at[2]:at[3]], line[at[2]:at[1]]
-	if userAfter().MatchString(after) || strings.HasPrefix(after, "://") {
+	isSocket := value == "unix" && strings.HasPrefix(after, ":")
+	if userAfter().MatchString(after) || strings.HasPrefix(after, "://") || isSocket {
 		return mention{}
 	}
 
