@@ -17,8 +17,12 @@ const maxNesting = 3
 const (
 	quotedName    = `["'](\w+)["']`
 	quotedDefault = `["']([^"'\s]*)["']`
-	// lookupCall matches the start of a call such as os.environ.get, getenv or System.getenv().getOrDefault.
-	lookupCall = `[\w.:$]*(?i:env)\w*(?:\(\))?(?:\.\w+)?\(\s*`
+	// lookupFunction matches a name such as os.environ.get, getenv, System.getenv().getOrDefault or decouple.config.
+	lookupFunction = `(?:[\w.:$]*(?i:env)\w*(?:\(\))?(?:\.\w+)?|(?:\w+\.)*\bconfig)`
+	lookupCall     = lookupFunction + `\(\s*`
+	// nameAndDefault matches the arguments of such a call with their parentheses.
+	nameAndDefault = `\(\s*` + quotedName + castArgument + `\s*,\s*(?:default\s*[=:]\s*)?` + quotedDefault + castArgument + `[\s,]*\)`
+	castArgument   = `(?:\s*,\s*cast\s*=\s*\w+)?`
 )
 
 var (
@@ -26,7 +30,9 @@ var (
 	// match are the name and the value, as in the next two.
 	shellDefault = lazyregexp.New(`\$\{(?:(?:env:)?(\w+):[-=]|([A-Z][A-Z0-9_]*)[-:]|(\w[\w-]*\.[\w.-]+):)((?:[^{}?+](?:[^{}]|\{\w+\})*)?)\}`)
 	// argumentDefault matches a call such as env("NAME", "value").
-	argumentDefault = lazyregexp.New(lookupCall + quotedName + `\s*,\s*(?:default\s*[=:]\s*)?` + quotedDefault + `\s*\)`)
+	argumentDefault = lazyregexp.New(lookupFunction + nameAndDefault)
+	// lookupArguments finds the arguments of such a call, which a formatter may have spread over several lines.
+	lookupArguments = lazyregexp.New(nameAndDefault)
 	// operatorDefault matches process.env.NAME || "value", getenv("NAME") or "value", and ENV.fetch("NAME") { "value" }.
 	operatorDefault = lazyregexp.New(`(?:` + lookupCall + quotedName + `\s*\)|[\w.$]*(?i:env)\w*(?:\[` + quotedName + `\]|\.(\w+)))` +
 		`\s*(?:(?:\|\||\?\?|\?:|or)\s*` + quotedDefault + `|\{\s*` + quotedDefault + `\s*\})`)
@@ -46,8 +52,10 @@ func withDefaults(s Setting, set map[string]bool, left *allowance) string {
 		return s.Value
 	}
 
+	unwrapped := lookupArguments().ReplaceAllStringFunc(s.Value, func(list string) string { return strings.Join(strings.Fields(list), " ") })
+
 	var text strings.Builder
-	for line := range strings.Lines(s.Value) {
+	for line := range strings.Lines(unwrapped) {
 		for i := 0; i < maxNesting && len(line) <= maxValue && mayHaveDefault(line); i++ {
 			before := line
 			line = replaceDefaults(line, s.Name, shellDefault(), "", set)
@@ -63,7 +71,8 @@ func withDefaults(s Setting, set map[string]bool, left *allowance) string {
 }
 
 func mayHaveDefault(text string) bool {
-	return slices.ContainsFunc([]string{"${", "env", "Env", "ENV"}, func(part string) bool { return strings.Contains(text, part) })
+	signs := []string{"${", "env", "Env", "ENV", "config("}
+	return slices.ContainsFunc(signs, func(part string) bool { return strings.Contains(text, part) })
 }
 
 // replaceDefaults replaces the matches of one form in a line of the setting with a name. quote surrounds each replacement.

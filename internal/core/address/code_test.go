@@ -16,6 +16,9 @@ func TestDefaultIsAnAddressUnlessTheWorkloadSetsItsVariable(t *testing.T) {
 		`System.getenv().getOrDefault("A_HOST", "api")`, `a = env("A_HOST", "http://api:80/v1")`,
 		`host: ${A_HOST:-api}`, `: "${A_HOST:=api}"`, `psql -h "${A_HOST:-api}"`, `nc -z ${A_HOST-api} 80`, `url=http://${A_HOST:api}:80/`,
 		`host=${a.host:api}`, `endpoint: ${env:A_HOST:-api:80}`, `host: ${A_HOST:-${B:-api}}`, "\ufeffa=1\r\nhost=${A_HOST:-api}\r\n",
+		"A_HOST = os.environ.get(\n    \"A_HOST\", \"api\"\n)", "a = os.getenv(\r\n  'A_HOST',\r\n  default='api',\r\n)\r\n",
+		`A_HOST = config("A_HOST", default="api")`, `a = decouple.config('A_HOST', 'api', cast=str)`,
+		"a = config(\n  'A_HOST', cast=str, default='api'\n)",
 	} {
 		if got := routes(services, withConfigMap, text); got != "shop/api" {
 			t.Errorf("%q leads to %q, want shop/api", text, got)
