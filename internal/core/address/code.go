@@ -52,7 +52,9 @@ func withDefaults(s Setting, set map[string]bool, left *allowance) string {
 		return s.Value
 	}
 
-	unwrapped := lookupArguments().ReplaceAllStringFunc(s.Value, func(list string) string { return strings.Join(strings.Fields(list), " ") })
+	unwrapped := lookupArguments().ReplaceAllStringFunc(s.Value, func(list string) string {
+		return strings.Join(strings.Fields(list), " ")
+	})
 
 	var text strings.Builder
 	for line := range strings.Lines(unwrapped) {

@@ -34,6 +34,8 @@ func TestEachAddressOfAListIsShown(t *testing.T) {
 		"X=mongodb://u:s3cret@m1,m2/d?replicaSet=a,b":            "m1 m2",
 		"ES_HOSTS=e1.es.example:9200,e2.es.example:9200":         "e1.es.example:9200 e2.es.example:9200",
 		"ES_HOSTS=e1.example, e2.example":                        "e1.example e2.example",
+		"ES_HOSTS=e1.example:9200 e2.example:9200":               "e1.example:9200 e2.example:9200",
+		"BROKERS=b1:1234;b2:1234":                                "b1:1234 b2:1234",
 		"PGHOST=p1,p2":                                           "p1 p2",
 		"Z_ADDRS=api:80,g5.x.svc:5432":                           "g5.x.svc:5432",
 		"Y_URLS=http://g3.x.svc:80 http://g4.x.svc:80":           "g3.x.svc:80 g4.x.svc:80",
@@ -73,5 +75,18 @@ func TestWhatOnlyLooksLikeAnItemIsNotShown(t *testing.T) {
 		if got := listed(withVariable(name, value), nil); strings.Contains(got, "s3cret") {
 			t.Errorf("%s is shown as %q, want no s3cret", variable, got)
 		}
+	}
+}
+
+func TestListStandsForOneServer(t *testing.T) {
+	pod := withVariable("DB_URL", "postgres://a.example:5432,b.example:5432/shop")
+	var servers []string
+	for r := range Find(Workload{Pod: &pod}.Settings(nil), nil) {
+		if r.MayBeServer(true) {
+			servers = append(servers, r.Host)
+		}
+	}
+	if !slices.Equal(servers, []string{"a.example"}) {
+		t.Errorf("the list has the servers %q, want only a.example", servers)
 	}
 }

@@ -92,7 +92,10 @@ func mentions(s Setting, upstreams map[string]bool, afford Budget) (all []mentio
 	}
 
 	if isAddress {
-		t.items = listItems(s)
+		t.items = nil // A URL inside an address may be its password.
+	}
+	if s.Name != "" {
+		t.items = append(t.items, listItems(s)...)
 	}
 
 	all = slices.Concat(clientCalls(s.Value), t.found, t.items)
