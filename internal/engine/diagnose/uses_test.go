@@ -58,14 +58,33 @@ func TestUsesLeadToTheWorkloadBehindADatabase(t *testing.T) {
 	}
 }
 
-func TestOwnFailureComesBeforeAFailingUse(t *testing.T) {
-	objects := append(usedObjects(t, "db"), workloadtest.Objects(t, `{apiVersion: v1, kind: Pod,
+// withCrashingWeb is usedObjects with a pod of web that keeps crashing.
+func withCrashingWeb(t *testing.T, uses string) workloadtest.Cluster {
+	objects := append(usedObjects(t, uses), workloadtest.Objects(t, `{apiVersion: v1, kind: Pod,
 		metadata: {name: web-1, labels: {app: web, pod-template-hash: abc}, ownerReferences: [{kind: ReplicaSet, name: web-abc, controller: true,
 		apiVersion: apps/v1}]}, status: {phase: Running, containerStatuses: [{name: main, state: {waiting: {reason: CrashLoopBackOff}}}]}}`)...)
 	web := objects[0].Object
 	web["spec"].(map[string]any)["selector"] = map[string]any{"matchLabels": map[string]any{"app": "web"}}
 	delete(web["status"].(map[string]any), "availableReplicas")
+	return objects
+}
 
+func TestOwnFailureComesBeforeAUseThatOnlyItsResourceLeadsTo(t *testing.T) {
+	objects := withCrashingWeb(t, "data/db")
+	annotations := objects[0].GetAnnotations()
+	annotations[radapp.AnnotationStatus] = fmt.Sprintf(`{"container":%q,%s`, extender("web"), annotations[radapp.AnnotationStatus][1:])
+	objects[0].SetAnnotations(annotations)
+	resources := plane{"web": {state: core.StateSucceeded, uses: []string{"it"}}, "it": {state: core.StateFailed}}
+
+	e := wantRoot(t, sourcesOf(objects, resources), objectID("apps", "Deployment", "web"),
+		workloadtest.Root{Reason: "CrashLoopBackOff", Object: "Pod shop/web-1"})
+	if len(e.PossibleCauses) != 1 || e.PossibleCauses[0].Name != "it" {
+		t.Errorf("got the possible causes %+v, want the failed resource", e.PossibleCauses)
+	}
+}
+
+func TestOwnFailureComesBeforeAFailingUse(t *testing.T) {
+	objects := withCrashingWeb(t, "db")
 	e := wantRoot(t, sourcesOf(objects, plane{}), objectID("apps", "Deployment", "web"),
 		workloadtest.Root{Reason: "CrashLoopBackOff", Object: "Pod shop/web-1"})
 	if want := "Possible causes:\n  - StatefulSet shop/sql: connection it leads to it"; !strings.Contains(Text(e), want) {

@@ -73,6 +73,9 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 		return rollout
 	}
 
+	if firstFailing(used...) == nil && failsByUse(paired, w.Intent.Uses) {
+		used = append(used, paired.cause)
+	}
 	if dependency == nil && firstFailing(used...) != nil {
 		if rollout.failing() && rollout.root().Reason != reasonJobRunning {
 			rollout.unexplained, rollout.used = true, used
@@ -91,6 +94,17 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 	}
 	rollout.unexplained = rollout.failing()
 	return rollout
+}
+
+// failsByUse reports whether the resource of a workload fails because of the target of a radapp.io/uses- annotation. Only that resource
+// leads to a target in another namespace, and it may reach one before the limits of the inquiry do.
+func failsByUse(paired *link, uses []workload.Connection) bool {
+	if !paired.failing() || paired.Reason != reasonDependencyNotReady || paired.cause == nil {
+		return false
+	}
+	return paired.cause.Kind == kindConnection && slices.ContainsFunc(uses, func(c workload.Connection) bool {
+		return c.Name == paired.cause.Name
+	})
 }
 
 // despiteDependency describes a workload that uses something which is not ready.
