@@ -103,7 +103,7 @@ func (s *azureSetup) run(code int, want string, writes int, args ...string) {
 	s.t.Helper()
 	s.arm.ForgetCalls()
 	var out strings.Builder
-	env := map[string]string{"RADIAL_SERVER": s.URL, "HOME": s.dir}
+	env := map[string]string{"RADIAL_SERVER": s.URL, "HOME": s.dir, "RADIAL_CONTEXTS": filepath.Join(s.dir, "contexts")}
 	streams := cli.IOStreams{In: strings.NewReader(""), Out: &out, Err: &out}
 	got := cli.Run(s.t.Context(), append([]string{"radial"}, args...), func(name string) string { return env[name] }, streams)
 	s.t.Logf("%v\n%s", args[:2], &out)
