@@ -19,8 +19,8 @@ type Problem struct{ Reason, Message, NextStep string }
 // IgnoredAnnotations finds the mistakes that the controller cannot report, because it never sees them: a misspelled
 // prefix, or an annotation in the wrong part of the manifest.
 func IgnoredAnnotations(w *workload.Workload) (all []Problem) {
-	if w.Annotations[radapp.AnnotationOwner] != "" {
-		return nil // Radial has created it. Recipes for Radius label their pods with the names of these annotations.
+	if radapp.Rendered(w.Annotations) {
+		return nil
 	}
 	if owner := metav1.GetControllerOf(w); owner != nil && owner.Kind == workload.CronJob.Name {
 		return nil // The mistake is reported once, for the CronJob.
@@ -29,10 +29,11 @@ func IgnoredAnnotations(w *workload.Workload) (all []Problem) {
 	if scheduler := workload.Scheduler(w); scheduler != nil {
 		annotated = scheduler.Kind
 	}
-	for where, keys := range map[string]map[string]string{
-		"annotation": w.Annotations, "label": ownLabels(w.GetLabels()),
-		"pod annotation": template.Annotations, "pod label": ownLabels(template.Labels),
-	} {
+	places := map[string]map[string]string{"annotation": w.Annotations, "pod annotation": template.Annotations}
+	if w.Annotations[radapp.AnnotationOwner] == "" { // Recipes for Radius label their objects with the names of these annotations.
+		places["label"], places["pod label"] = ownLabels(w.GetLabels()), ownLabels(template.Labels)
+	}
+	for where, keys := range places {
 		for key := range keys {
 			meant := intendedAnnotation(key)
 			if _, present := w.Annotations[meant]; meant != "" && !present {
