@@ -40,8 +40,17 @@ func (d developerMode) ledger() string {
 	}
 
 	const format = `jsonpath={range .items[*]}{.kind} {.metadata.name} {.spec.volumeName} {.status.updateRevision} {.spec.schedule}{"\n"}{end}`
-	return d.kubectl("get", "-n", "ledger", "pvc,statefulsets,replicasets,cronjobs,services", "-o", format) +
-		d.kubectl("get", "-n", "ledger", "secret/db", "secret/sql", "secret/removed", "-o", "jsonpath={.items[*].data.password}")
+	objects := d.kubectl("get", "-n", "ledger", "pvc,statefulsets,replicasets,cronjobs,services", "-o", format)
+
+	// The removed database returns with a new StatefulSet, which has today's scripts and so another revision.
+	const revisions = `jsonpath={range .items[*]}{.metadata.annotations.radapp\.io/resource-id} {.status.updateRevision}{"\n"}{end}`
+	for line := range strings.Lines(d.kubectl("get", "-n", "ledger", "statefulsets", "-o", revisions)) {
+		if _, revision, isRemoved := strings.Cut(strings.TrimSpace(line), "/removed "); isRemoved {
+			objects = strings.Replace(objects, revision, "", 1)
+		}
+	}
+	return objects + d.kubectl("get", "-n", "ledger", "secret/db", "secret/sql", "secret/removed",
+		"-o", "jsonpath={.items[*].data.password}")
 }
 
 func storedSixth(t *testing.T, client version, url string) map[string]string {
