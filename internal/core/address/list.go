@@ -32,7 +32,8 @@ func listItems(s Setting) (all []mention) {
 			break
 		}
 
-		ownScheme, host, port := m[1], m[2], m[3]
+		ownScheme := m[1]
+		host, port := m[2], m[3]
 		isSetApart := len(all) == 0 || strings.Contains(separator, ",") || strings.Contains(host, ".")
 		needsNoPort := (scheme != "" && lastPort == "") || (namesHost(s.Name) && hostListName().MatchString(s.Name))
 		isHost := lastPath == "" && (port != "" || (isSetApart && needsNoPort))
