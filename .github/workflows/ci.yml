@@ -23,7 +23,7 @@ jobs:
       image: buildpack-deps:bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: setup
@@ -32,7 +32,7 @@ jobs:
           go-cache: "false"
       # The first job that ends saves a cache. The checks and the tests compile different things, so each kind has its own.
       - if: github.ref_type != 'tag'
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: |
             ~/go/pkg/mod
@@ -50,7 +50,7 @@ jobs:
       image: buildpack-deps:bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The tests are selected by what has changed since the base.
           persist-credentials: false

@@ -22,14 +22,14 @@ jobs:
       image: buildpack-deps:bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
       # BuildKit and the real node would be containers within a container.
       - run: make ${{ matrix.target }} PROMISESTIME=60m CONTAINERS=0
       - if: failure() && matrix.target == 'promises'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: histories
           path: bin/promises

@@ -6,11 +6,11 @@ runs:
     - id: keys
       run: make --silent cache-keys >>"$GITHUB_OUTPUT"
       shell: bash
-    - uses: actions/cache@v4
+    - uses: actions/cache@v6
       with:
         path: bin/devcluster
         key: kubernetes-${{ steps.keys.outputs.kubernetes }}
-    - uses: actions/cache@v4
+    - uses: actions/cache@v6
       with:
         path: |
           bin/helm

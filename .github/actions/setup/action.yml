@@ -15,13 +15,13 @@ runs:
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       shell: bash
     - id: go
-      uses: actions/setup-go@v6
+      uses: actions/setup-go@v7
       with:
         go-version: "1.27"
         check-latest: true
         # A release is built from its source alone.
         cache: ${{ inputs.go-cache == 'true' && github.ref_type != 'tag' }}
         cache-dependency-path: "**/go.sum"
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
