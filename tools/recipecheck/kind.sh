@@ -13,9 +13,14 @@ kind create cluster --name recipes --wait 5m --config - <<'YAML'
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes: [{role: control-plane}, {role: worker}, {role: worker}]
+# Not every version of containerd reads this folder by default.
+containerdConfigPatches:
+  - |
+    [plugins."io.containerd.grpc.v1.cri".registry]
+    config_path = "/etc/containerd/certs.d"
 YAML
 kubectl taint node recipes-control-plane node-role.kubernetes.io/control-plane-
-docker run --detach --name recipes-registry --network kind --publish 127.0.0.1:5001:5000 registry:2
+docker run --detach --name recipes-registry --network kind --publish 127.0.0.1:5001:5000 registry:3
 
 # containerd 2 leaves systemd's default limit of open files, which kind raises.
 for node in $(kind get nodes --name recipes); do
