@@ -22,6 +22,7 @@ jobs:
     container:
       image: buildpack-deps:bookworm
       options: --privileged --init
+      volumes: ["/usr/local/lib/android:/usr/local/lib/android", "/usr/share/dotnet:/usr/share/dotnet"]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -49,6 +50,7 @@ jobs:
     container:
       image: buildpack-deps:bookworm
       options: --privileged --init
+      volumes: ["/usr/local/lib/android:/usr/local/lib/android", "/usr/share/dotnet:/usr/share/dotnet"]
     steps:
       - uses: actions/checkout@v7
         with:

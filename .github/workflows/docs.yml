@@ -20,6 +20,9 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
+        with:
+          free-disk: "false"
+          go-cache: "false" # This job would save an empty cache under the key of the job on kind.
       - id: pages
         if: github.event_name == 'push'
         uses: actions/configure-pages@v6

@@ -16,6 +16,8 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
+        with:
+          free-disk: "false"
       - run: make check-tag
   ci:
     needs: tag
@@ -30,6 +32,7 @@ jobs:
     container:
       image: buildpack-deps:bookworm
       options: --privileged --init
+      volumes: ["/usr/local/lib/android:/usr/local/lib/android", "/usr/share/dotnet:/usr/share/dotnet"]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -45,6 +48,7 @@ jobs:
     container:
       image: buildpack-deps:bookworm
       options: --init
+      volumes: ["/usr/local/lib/android:/usr/local/lib/android", "/usr/share/dotnet:/usr/share/dotnet"]
     permissions:
       contents: write
       packages: write
