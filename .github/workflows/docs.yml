@@ -4,6 +4,7 @@ on:
     paths: [docs/**, tools/site/**]
   push:
     branches: [main]
+  workflow_dispatch:
 permissions:
   contents: read
 concurrency:
@@ -15,6 +16,9 @@ jobs:
     permissions:
       contents: read
       pages: read
+    # An earlier attempt's artifact stays, and deploy-pages refuses two of one name.
+    outputs:
+      artifact: site-${{ github.run_attempt }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -24,7 +28,7 @@ jobs:
           free-disk: "false"
           go-cache: "false" # This job would save an empty cache under the key of the job on kind.
       - id: pages
-        if: github.event_name == 'push'
+        if: github.ref == 'refs/heads/main'
         uses: actions/configure-pages@v6
       - run: make docs
         env:
@@ -32,9 +36,10 @@ jobs:
           SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}
       - uses: actions/upload-pages-artifact@v5
         with:
+          name: site-${{ github.run_attempt }}
           path: dist/site
   publish:
-    if: github.event_name == 'push'
+    if: github.ref == 'refs/heads/main'
     needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 15
@@ -47,3 +52,5 @@ jobs:
     steps:
       - id: deployment
         uses: actions/deploy-pages@v5
+        with:
+          artifact_name: ${{ needs.build.outputs.artifact }}
