@@ -70,6 +70,9 @@ jobs:
         run: |
           make publishing-tools
           tools/install.sh gh
+      # GHCR lists signatures in a fallback tag, which conda-forge's cosign 3.0.4 writes so that Kyverno finds none (cosign issue 4641).
+      - name: Replace cosign with a newer one
+        run: GOBIN="$PWD/bin/publishing/bin" go install github.com/sigstore/cosign/v3/cmd/cosign@v3.1.7
       - run: make release
       - run: make release-worker
       - run: make check-images
