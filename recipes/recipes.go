@@ -1,12 +1,14 @@
 package recipes
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
+	"sync"
 )
 
 const (
@@ -21,7 +23,7 @@ const (
 )
 
 // BuiltinPrefix begins the path of a template that the server has itself. Such a recipe needs no registry.
-// For one of [Local] or [Optional], the path goes on with DIR@DIGEST.
+// For one of [Local] or [Optional], the path goes on with DIR, which follows the server, or with DIR@DIGEST.
 const BuiltinPrefix = "builtin:"
 
 // The paths of the built-in templates.
@@ -83,6 +85,30 @@ func (r Recipe) Template() []byte {
 func (r Recipe) Path() string {
 	return fmt.Sprintf("%s%s@sha256:%x", BuiltinPrefix, r.Dir, sha256.Sum256(r.Template()))
 }
+
+// Follows reports whether a template path names one of [Local] or [Optional] without a digest.
+func Follows(path string) bool {
+	return strings.HasPrefix(path, BuiltinPrefix) && releasedPaths()[path] != ""
+}
+
+// Pinned returns the path of this release's version of the recipe that a path names, or any other path unchanged.
+func Pinned(path string) string { return cmp.Or(releasedPaths()[Unpinned(path)], path) }
+
+// Unpinned returns the path of one of [Local] or [Optional] without its digest, or any other path unchanged.
+func Unpinned(path string) string {
+	if source, _, _ := strings.Cut(path, "@"); Follows(source) {
+		return source
+	}
+	return path
+}
+
+var releasedPaths = sync.OnceValue(func() map[string]string {
+	paths := map[string]string{}
+	for _, r := range slices.Concat(Local(), Optional()) {
+		paths[BuiltinPrefix+r.Dir] = r.Path()
+	}
+	return paths
+})
 
 // LockedParameters returns the parameters that choose the code which runs, and which a new registration therefore locks. Only the
 // recipes of servers and the optional ones have any.

@@ -36,6 +36,10 @@ type EffectiveRecipe struct {
 	TemplateKind    string `json:"templateKind"`
 	TemplatePath    string `json:"templatePath"`
 	TemplateVersion string `json:"templateVersion,omitempty"`
+	// EarlierVersion means that new resources get another version of a bundled recipe than the server's. KeptResources counts the
+	// resources that the last upgrade of a bundled recipe has left on an earlier version.
+	EarlierVersion bool `json:"earlierVersion,omitempty"`
+	KeptResources  int  `json:"keptResources,omitempty"`
 	// Parameters includes those that the environment sets for the recipe of a pack, which EnvironmentParameters names.
 	Parameters            map[string]any `json:"parameters,omitempty"`
 	EnvironmentParameters []string       `json:"environmentParameters,omitempty"`

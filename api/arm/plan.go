@@ -130,3 +130,6 @@ const (
 	ApprovalDestructive = "Destructive"
 	ApprovalAll         = "All"
 )
+
+// PlanAuthorServer is the author of the plans that the server makes and applies by itself.
+const PlanAuthorServer = "radial"

@@ -44,8 +44,8 @@ func TestDefaultEnvironmentIsCreatedOnce(t *testing.T) {
 	id := core.MustParseID(servertest.EnvironmentID("default"))
 
 	for history, want := range map[string]string{
-		"on":                 "builtin:redis@sha256:",
-		"interrupted on":     "builtin:redis@sha256:",
+		"on":                 "builtin:redis",
+		"interrupted on":     "builtin:redis",
 		"group on":           "",
 		"off on":             "",
 		"interrupted off on": "",

@@ -169,7 +169,7 @@ func (s *Server) rolloutAPI() rollout.API {
 	o := s.o
 	registrations := registration.New(s.provider)
 	rollouts := &rollout.Service{
-		Registrations: registrations, Resources: refresh.NewRollouts(s.resources, o.Store),
+		Registrations: registrations, Resources: refresh.NewRollouts(s.resources, o.Store), Previews: s.whatIf(),
 		Store: o.Store, Feed: o.Feed, Types: o.Types, Log: o.Log, Metrics: o.Metrics,
 	}
 

@@ -392,7 +392,7 @@ func (s *Server) Work(ctx context.Context) {
 	background.Supervise(ctx, func(ctx context.Context) { s.whatIfQueue().Serve(ctx, s.o.Log, s.whatIf().Answer) })
 	background.Supervise(ctx, s.driftAPI().ServeChecks)
 	background.Supervise(ctx, func(ctx context.Context) { // These loops change clusters, or start operations.
-		s.pause.RunUnlessPaused(ctx, s.projects.SyncStatus, recipes.Rollouts.Run, s.drift.Run, s.recovery.Run, s.backups.Run,
+		s.pause.RunUnlessPaused(ctx, s.projects.SyncStatus, recipes.Rollouts.Run, recipes.RunUpgrades, s.drift.Run, s.recovery.Run, s.backups.Run,
 			s.plans.RunDeletions, func(ctx context.Context) { s.credentials().Sweep(ctx, s.o.Feed) },
 			func(ctx context.Context) { refresh.Run(ctx, refreshes) })
 	})

@@ -49,10 +49,10 @@ func TestOnlyANewInstallationGetsTheDefaults(t *testing.T) {
 	s.run("radial login https://" + s.listen + " --ca-file ca.crt --kubeconfig-user")
 	s.run("radial doctor -A --strict", "No problems found.")
 	s.run("radial init", "environment default unchanged", "recipes unchanged")
-	s.run("radial env create staging --bundled-recipes; radial recipe list -e staging", "builtin:postgresql@sha256:")
+	s.run("radial env create staging --bundled-recipes; radial recipe list -e staging", "builtin:postgresql")
 	s.replaceDefaultEnvironmentOnceItIsUnused()
 	s.run(`radial recipe register other --resource-type Radius.Data/redisCaches --template-path builtin:redis -e default
-		radial recipe show other --resource-type Radius.Data/redisCaches -e default`, "builtin:redis@sha256:")
+		radial recipe show other --resource-type Radius.Data/redisCaches -e default`, "builtin:redis")
 
 	server.stop()
 	s.run("rm radial.db*")

@@ -48,7 +48,7 @@ func (i installation) payroll() string {
 
 func showPlacement(i installation) {
 	i.show(map[string]string{
-		"env show people": `"cost": "people"`, "recipe list -e people": "builtin:valkey@", "role list": "GraphReader",
+		"env show people": `"cost": "people"`, "recipe list -e people": "builtin:valkey", "role list": "GraphReader",
 		"resource-type show Example.Versions/ledgers": `"defaultApiVersion": "2027-03-01"`,
 	})
 }

@@ -38,6 +38,9 @@ func (e *examination) checkSources(ctx context.Context) {
 		id, _ := core.ParseID(environment.ID) // The server has returned it.
 		for _, r := range e.recipesOf(ctx, id) {
 			e.checkSharedServer(environment, r)
+			if text := describeEarlierVersion(environment.Name, r); text != "" {
+				e.note(text)
+			}
 			a := &attempt{recipe: r}
 			attempts[environment.ID] = append(attempts[environment.ID], a)
 			fetches.Go(func() error {

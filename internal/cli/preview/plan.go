@@ -115,6 +115,7 @@ func planText(p arm.Plan) string {
 		ui.Layoutf(&b, "\nNothing was changed. A second person approves it with: radial plan approve %s", p.Name)
 	case p.State == arm.PlanApproved && p.Kind == arm.PlanOfRotation:
 		ui.Layoutf(&b, "\nNothing was changed. Its author applies it with: radial resource rotate-password %s", p.Target)
+	case p.Author == arm.PlanAuthorServer:
 	case (p.State == arm.PlanReady || p.State == arm.PlanApproved) && p.Owner == nil && p.Kind != arm.PlanOfRefresh:
 		ui.Layoutf(&b, "\nNothing was changed. Its author applies it with: radial plan apply %s", p.Name)
 	}

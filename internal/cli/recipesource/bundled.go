@@ -1,7 +1,6 @@
 package recipesource
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -13,7 +12,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/engine/oci"
-	"github.com/radial-project/radial/recipes"
 )
 
 // Bundled has the flags that say from where the control plane reads the bundled recipes.
@@ -68,14 +66,4 @@ func makeRecipesDir(f *cmdutil.Factory, requested string) (string, error) {
 		return "", fmt.Errorf("cannot write recipes: %w: choose another directory with --recipes-dir", err)
 	}
 	return path, nil
-}
-
-// PinBundled adds the digest of the server's version to a path such as builtin:redis. It returns any other path unchanged.
-func PinBundled(ctx context.Context, cp *cmdutil.ControlPlane, path string) (string, error) {
-	name, isBuiltin := strings.CutPrefix(path, recipes.BuiltinPrefix)
-	if !isBuiltin {
-		return path, nil
-	}
-	paths, err := cp.API.BundledTemplates(ctx)
-	return cmp.Or(paths[name], path), err
 }

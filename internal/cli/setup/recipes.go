@@ -57,8 +57,8 @@ func ServedRecipes(ctx context.Context, c *client.Client) ([]Registration, error
 
 	var all []Registration
 	for _, r := range recipes.Local() {
-		if path, served := paths[r.Dir]; served {
-			all = append(all, registration(r, Template{Kind: "template", Path: path}))
+		if paths[r.Dir] != "" {
+			all = append(all, registration(r, Template{Kind: "template", Path: recipes.BuiltinPrefix + r.Dir}))
 		}
 	}
 	return all, nil

@@ -57,5 +57,5 @@ func (e *Engine) reissue(ctx context.Context, r Request, stored authority.Record
 	env, _ := ReadEnvironment(ctx, environment, load)
 	def, _ := env.Lookup(r.Resource.ID.Type(), stored.Recipe, e.o.Canonical)
 	r.Resource.Environment = environment.ID
-	return e.issuer.ForStored(ctx, e.subject(r, env, def), stored)
+	return e.issuer.ForStored(ctx, e.subject(r, env, def.runBy(r.Resource.ID)), stored)
 }

@@ -1,7 +1,6 @@
 package recipe
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/recipes"
 )
 
 // Radius gives a recipe no secret among the properties of a connection, so its recipes copy them all into workloads. A recipe gets
@@ -31,8 +31,8 @@ type SecretReference struct {
 // environment or a recipe pack stores it as connectionSecrets.
 type Askers map[string]string
 
-// AskerKey returns the key of a registration in [Askers].
-func AskerKey(resourceType, name string) string { return strings.ToLower(resourceType) + "/" + name }
+// RegistrationKey returns the key of a registration in [Askers] and [Versions].
+func RegistrationKey(resourceType, name string) string { return strings.ToLower(resourceType) + "/" + name }
 
 // askersOf returns the [Askers] in the status of an environment or a recipe pack.
 func askersOf(recipeSet core.Resource) Askers {
@@ -53,7 +53,7 @@ var askersInStatus = document.Memoize(func(text []byte) (Askers, error) {
 
 // settle decides whether a registration gets secret values. stated is its [FieldConnectionSecrets], if it has that.
 func (a Askers) settle(d *Definition, resourceType string, stated *bool) {
-	source, recorded := a[AskerKey(resourceType, d.Name)]
+	source, recorded := a[RegistrationKey(resourceType, d.Name)]
 	d.ConnectionSecrets = recorded && SameSource(source, d.Path)
 	if stated != nil {
 		d.ConnectionSecrets = *stated
@@ -61,8 +61,9 @@ func (a Askers) settle(d *Definition, resourceType string, stated *bool) {
 }
 
 // SameSource reports whether a registration keeps its source when its template path changes, which it does if that is only pinned.
+// All versions of a bundled recipe have the same source.
 func SameSource(before, after string) bool {
-	return after == before || strings.HasPrefix(after, before+"@sha256:")
+	return recipes.Unpinned(after) == recipes.Unpinned(before) || strings.HasPrefix(after, before+"@sha256:")
 }
 
 // AskersAfter returns the record for the write of an environment or a recipe pack. A registration without [FieldConnectionSecrets]
@@ -75,11 +76,9 @@ func AskersAfter(stored, next core.Resource) Askers {
 // Asking returns the registrations of an environment or a recipe pack that get secret values.
 func Asking(recipeSet core.Resource) Askers {
 	askers := Askers{}
-	for resourceType, byName := range Registered(context.Background(), recipeSet, nil, NoPacks) { // It reads nothing.
-		for name, d := range byName {
-			if d.ConnectionSecrets {
-				askers[AskerKey(resourceType, name)] = d.Path
-			}
+	for key, d := range ownRegistrations(recipeSet) {
+		if d.ConnectionSecrets {
+			askers[key] = d.Path
 		}
 	}
 	return askers

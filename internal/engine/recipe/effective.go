@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
+	"github.com/radial-project/radial/recipes"
 )
 
 // Effective reports the recipes that are in effect in an environment. The properties of the environment and of the packs that load
@@ -111,6 +112,8 @@ func (d Definition) toWire(resourceType string) arm.EffectiveRecipe {
 		LockedParameters: d.Constraints.LockedParameters, SecretParameters: d.Marks.Secret, PublicParameters: d.Marks.Public,
 		UnlockedParameters: d.Constraints.UnlockedParameters,
 	}
+	path := d.runBy(core.ID{}).Path
+	r.EarlierVersion, r.KeptResources = path != recipes.Pinned(path), len(d.version.Kept)
 	if d.Outputs != nil {
 		r.Outputs = d.Outputs
 	}

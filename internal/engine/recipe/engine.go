@@ -345,6 +345,7 @@ func (e *Engine) Parameters(
 	if err != nil {
 		return Definition{}, nil, err
 	}
+	def = def.runBy(core.ID{})
 	driver, driverErr := e.driver(def.Kind, resourceType)
 	if driverErr != nil {
 		return def, nil, driverErr.WithTarget(env.ID.String())
@@ -373,7 +374,8 @@ func (e *Engine) definition(env Environment, r Request) (Definition, error) {
 	if def, ok := ForManual(resourceType, r.Properties); ok {
 		return def, nil
 	}
-	return env.Lookup(resourceType, r.selection().Name, e.o.Canonical)
+	def, err := env.Lookup(resourceType, r.selection().Name, e.o.Canonical)
+	return def.runBy(r.Resource.ID), err
 }
 
 func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {

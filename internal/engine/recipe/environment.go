@@ -96,7 +96,7 @@ func ReadEnvironment(
 	e.Namespace, e.Cluster, e.Simulated = props.Compute.Namespace, props.Compute.Cluster, props.Simulated
 	e.DeletionPolicy, e.Parameters, e.constraints = props.DeletionPolicy, props.RecipeParameters, props.environmentConstraints
 	err := e.readPacks(ctx, props.RecipePacks, load) // Deletions use the result despite an error.
-	askers := askersOf(r)
+	askers, versions := askersOf(r), VersionsOf(r)
 	for typ, byName := range props.Recipes {
 		if e.Recipes[typ] == nil {
 			e.Recipes[typ] = map[string]Definition{}
@@ -108,6 +108,7 @@ func ReadEnvironment(
 				def.Outputs, _ = d.Outputs.(map[string]any)
 			}
 			askers.settle(&def, typ, d.ConnectionSecrets)
+			def.version = versions[RegistrationKey(typ, name)]
 			e.Recipes[typ][name] = def
 		}
 	}
@@ -186,7 +187,7 @@ func (e *Environment) readPacks(
 			from[strings.ToLower(typ)] = origin{id.Name(), typ}
 			def := Definition{Name: DefaultName, Kind: cmp.Or(d.Kind, d.RecipeKind), Path: cmp.Or(d.Source, d.RecipeLocation),
 				Parameters: d.Parameters, PlainHTTP: d.PlainHTTP, DeletionPolicy: d.DeletionPolicy, Outputs: d.Outputs, Constraints: d.Constraints,
-				Marks: d.Marks, pack: &pack, sealed: d.Sealed}
+				Marks: d.Marks, pack: &pack, sealed: d.Sealed, version: VersionsOf(pack)[RegistrationKey(typ, DefaultName)]}
 			askers.settle(&def, typ, d.ConnectionSecrets)
 			e.Recipes[typ] = map[string]Definition{DefaultName: def}
 		}

@@ -15,7 +15,8 @@ type HeldPack struct {
 	ETag string `json:"etag"`
 	// Properties has null for each sealed value, until the parameters of the environment are opened.
 	Properties json.RawMessage `json:"properties"`
-	// Status and SystemData say who wrote this version, which decides the rights of its recipes. Status also has its [Askers].
+	// Status and SystemData say who wrote this version, which decides the rights of its recipes. Status also has its [Askers] and
+	// [Versions].
 	Status     json.RawMessage `json:"status,omitempty"`
 	SystemData core.SystemData `json:"systemData"`
 }

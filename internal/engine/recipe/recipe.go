@@ -57,6 +57,8 @@ type Definition struct {
 	// pack is the recipe pack that registers the recipe, if one does, and sealed is true if that gives it a sealed parameter.
 	pack   *core.Resource
 	sealed bool
+	// version is set if the registration follows the server.
+	version Version
 }
 
 // Context is the value of a recipe's "context" parameter.

@@ -27,6 +27,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -119,37 +120,32 @@ func (p *pass) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if last, err = p.unpin(ctx, last, found); err != nil {
+		return err
+	}
 	p.rewritten += len(last)
 	return p.Store.Rewrite(ctx, p.from, store.DataVersion, last)
 }
 
 // candidates are the records that may have an earlier form.
 type candidates struct {
-	records, resources, withoutInputs, environments []store.Record
+	records, resources, withoutInputs, environments, recipeSets []store.Record
+	// declared holds the keys of the recipe sets that a template has written.
+	declared map[string]bool
 	// messages are converted already, because that needs no other record.
 	messages []store.Record
 }
 
 // scan reads the store once. It holds a connection meanwhile, so it leaves the conversions that read other records for later.
 func (p *pass) scan(ctx context.Context) (found candidates, _ error) {
+	found.declared = map[string]bool{}
 	scanned := errors.New("no later kind of record has an earlier form")
 	err := p.Store.Export(ctx, func(store.Contents) error { return nil }, func(r store.Record) error {
 		switch r.Kind() {
 		case store.KindManifest:
 			found.records = append(found.records, r)
 		case store.KindResource:
-			if conversionOf(r.Resource.Resource) != nil {
-				found.records = append(found.records, r)
-			}
-			if core.IsEnvironment(r.Resource.Resource.ID.Type()) {
-				found.environments = append(found.environments, r)
-			}
-			if _, isResource := statusOf(r.Resource.Resource); isResource {
-				found.resources = append(found.resources, r)
-			}
-			if lacksInputs(r.Resource) {
-				found.withoutInputs = append(found.withoutInputs, r)
-			}
+			found.addResource(r)
 		case store.KindOperation:
 			if r.Operation.Kind == "" {
 				found.records = append(found.records, r)
@@ -168,6 +164,33 @@ func (p *pass) scan(ctx context.Context) (found candidates, _ error) {
 	}
 	return found, err
 }
+
+func (c *candidates) addResource(r store.Record) {
+	row := r.Resource.Resource
+	if conversionOf(row) != nil {
+		c.records = append(c.records, r)
+	}
+	if core.IsEnvironment(row.ID.Type()) {
+		c.environments = append(c.environments, r)
+	}
+	if isRecipeSet(row.ID) {
+		c.recipeSets = append(c.recipeSets, store.Record{Resource: &store.ResourceRecord{Resource: row}})
+	}
+	if _, isResource := statusOf(row); isResource {
+		c.resources = append(c.resources, r)
+	}
+	if lacksInputs(r.Resource) {
+		c.withoutInputs = append(c.withoutInputs, r)
+	}
+
+	for _, o := range r.Resource.Outputs {
+		if isRecipeSet(o.ID) {
+			c.declared[o.ID.Key()] = true
+		}
+	}
+}
+
+func isRecipeSet(id core.ID) bool { return core.IsEnvironment(id.Type()) || recipe.IsPack(id.Type()) }
 
 // conversion edits a record, and reports whether that has changed it.
 type conversion func(context.Context, store.Record) (changed bool, _ error)

@@ -156,7 +156,7 @@ func askersOf(ctx context.Context, recipeSet core.Resource) recipe.Askers {
 	all := recipe.Askers{}
 	for resourceType, byName := range recipe.Registered(ctx, recipeSet, nil, recipe.NoPacks) {
 		for name, d := range byName {
-			all[recipe.AskerKey(resourceType, name)] = d.Path
+			all[recipe.RegistrationKey(resourceType, name)] = d.Path
 		}
 	}
 	recipeSet.Status, _ = resource.Status{Askers: all}.Encode() // Texts always encode.

@@ -74,7 +74,7 @@ func (p *pass) recordSSLModes(ctx context.Context, records []store.Record) error
 
 // mayHaveSharedServer reports whether a row may register that recipe, hold a pack that does, or override the sslMode of one.
 func mayHaveSharedServer(r core.Resource) bool {
-	if !core.IsEnvironment(r.ID.Type()) && !recipe.IsPack(r.ID.Type()) {
+	if !isRecipeSet(r.ID) {
 		return false
 	}
 	text := bytes.ToLower(slices.Concat(r.Properties, r.Status))

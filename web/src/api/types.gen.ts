@@ -317,6 +317,8 @@ export interface EffectiveRecipe {
   templateKind: string;
   templatePath: string;
   templateVersion?: string;
+  earlierVersion?: boolean;
+  keptResources?: number;
   parameters?: Record<string, unknown>;
   environmentParameters?: string[];
   plainHttp?: boolean;

@@ -241,9 +241,6 @@ func (o *changeOptions) read(
 	if err != nil {
 		return f, err
 	}
-	if t.Path, err = recipesource.PinBundled(ctx, cp, t.Path); err != nil {
-		return f, err
-	}
 	if o.pin {
 		if t.Path, err = o.pinned(ctx, cp, f.recipe.template); err != nil {
 			return f, err

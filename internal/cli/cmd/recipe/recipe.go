@@ -16,7 +16,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/recipeset"
-	"github.com/radial-project/radial/internal/cli/recipesource"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -254,9 +253,6 @@ func (o *registerOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdut
 	r := setup.Registration{ResourceType: known.Name, Name: name, Template: o.template}
 	if err == nil {
 		err = locateRecipe(ctx, f, &r.Template, o.target != "")
-	}
-	if err == nil {
-		r.Path, err = recipesource.PinBundled(ctx, cp, r.Path)
 	}
 	if err == nil {
 		r.Parameters, err = o.parameters.apply(r.Kind, r.Parameters, f.Term.In)

@@ -36,7 +36,7 @@ const (
 // These are the authors that are not principals.
 const (
 	anonymous = "anonymous"
-	server    = "radial"
+	server    = arm.PlanAuthorServer
 )
 
 // Options configures a [Service]. All fields but AuthorsGovern, RequireConsent and Metrics are required.
@@ -102,6 +102,11 @@ func IsPlan(id core.ID) bool { return strings.EqualFold(id.Type(), Type) }
 
 // authorKey is the key of the author in the context of a request that the server repeats.
 type authorKey struct{}
+
+// AsServer returns the context of a change that the server makes by itself. The server applies its plan once that is approved.
+func AsServer(ctx context.Context) context.Context {
+	return context.WithValue(ctx, authorKey{}, server)
+}
 
 // authorOf returns the author of a request.
 func authorOf(ctx context.Context, kind string) string {

@@ -256,7 +256,7 @@ func (s API) delete(w http.ResponseWriter, r *armhttp.Request) error {
 		return core.Errorf(core.CodePlanRefused, "plan %s was applied, and stays as the record of that until %s", p.Name,
 			p.ExpiresAt.Add(lifetime).Format("2006-01-02"))
 	}
-	if asksAgain := p.isOpen() && (p.Owner != nil || p.Kind == arm.PlanOfRefresh); asksAgain || p.Unattended {
+	if asksAgain := p.isOpen() && (p.Owner != nil || p.Kind == arm.PlanOfRefresh || p.Author == server); asksAgain || p.Unattended {
 		p.State, p.Deleted = arm.PlanSuperseded, true
 		err = s.write(tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Anonymous}), p)
 	} else {

@@ -201,7 +201,7 @@ func (v *previewRun) openRecipeSet(ctx context.Context, r core.Resource) (core.R
 		// Guards read the authorship to decide which credentials the proposed recipe may receive.
 		stored, err := resource.ReadStatus(r)
 		if err == nil {
-			r.Status, err = resource.Status{Authorship: v.proposal.Authorship, Askers: stored.Askers}.Encode()
+			r.Status, err = resource.Status{Authorship: v.proposal.Authorship, Askers: stored.Askers, Versions: stored.Versions}.Encode()
 		}
 		if err != nil {
 			return r, err

@@ -57,6 +57,14 @@ func (s *Service) RecipeChange(ctx context.Context, proposal registration.Propos
 		return page, err
 	}
 	users = users[min(offset, len(users)):]
+	if page, err = s.RecipeChangeOf(ctx, proposal, users); len(page.Resources) < len(users) {
+		page.NextOffset = offset + len(page.Resources)
+	}
+	return page, err
+}
+
+// RecipeChangeOf predicts the effect of a proposal on as many of the first users as fit a page, and at least on one.
+func (s *Service) RecipeChangeOf(ctx context.Context, proposal registration.Proposal, users []core.ID) (page Page, err error) {
 	var batch extension.RunCache
 	results := make([]Page, min(len(users), pageSize))
 	group, ctx := task.WithLimit(ctx, previewParallelism)
@@ -74,9 +82,6 @@ func (s *Service) RecipeChange(ctx context.Context, proposal registration.Propos
 	page.Resources = make([]arm.ResourceForecast, 0, count)
 	for _, result := range results[:count] {
 		page.Add(result)
-	}
-	if count < len(users) {
-		page.NextOffset = offset + count
 	}
 	failCollisions(page.Resources)
 	return page, nil

@@ -36,19 +36,26 @@ func (s *Service) Run(ctx context.Context) {
 // reset takes every recipe set for active.
 func (r *rollouts) reset(ctx context.Context) error {
 	r.known.forgetAll()
-	for _, name := range r.Types.Types() {
+	all, err := r.recipeSets(ctx)
+	for _, id := range all {
+		r.active[id.Key()] = id
+	}
+	return err
+}
+
+// recipeSets returns all environments and recipe packs.
+func (s *Service) recipeSets(ctx context.Context) (ids []core.ID, _ error) {
+	for _, name := range s.Types.Types() {
 		if !application.RegistersRecipes(name) {
 			continue
 		}
-		all, err := r.Store.Dependents(ctx, store.DependentsQuery{Type: name})
+		all, err := s.Store.Dependents(ctx, store.DependentsQuery{Type: name})
 		if err != nil {
-			return err
+			return nil, err
 		}
-		for _, id := range all.IDs {
-			r.active[id.Key()] = id
-		}
+		ids = append(ids, all.IDs...)
 	}
-	return nil
+	return ids, nil
 }
 
 // observe reports whether a change may let a rollout advance.

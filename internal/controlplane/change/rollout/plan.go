@@ -66,44 +66,55 @@ func (s API) undo(w http.ResponseWriter, r *armhttp.Request) error {
 	})
 }
 
-// changeRollout starts or undoes a rollout, under a plan if it has one or needs one.
+// changeRollout serves a request that starts or undoes a rollout.
 func (s API) changeRollout(
 	w http.ResponseWriter, r *armhttp.Request, recipeSet core.ID,
 	propose func() (plan.Proposal, error), change func(*Service) (wire.Rollout, error),
 ) error {
-	policies, err := s.Plans.Policies(r.Context())
-	if err != nil {
-		return err
-	}
-	var admitted plan.Admission
-	if r.Query("plan") != "" || policies.Concern(recipeSet) {
-		p, err := propose()
-		if err == nil {
-			admitted, err = s.Plans.Admit(r.UncanceledContext(), p)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if err := s.Plans.HoldForRollout(r.UncanceledContext(), recipeSet); err != nil {
-		return err
-	}
-	var rollout wire.Rollout
-	err = admitted.Commit(r.UncanceledContext(), nil, func() (err error) {
-		rollout, err = change(s.Rollouts.WithPlan(admitted.Plan()).forRequest(r.SystemData().RequestID))
-		return err
-	})
+	s.Rollouts = s.Rollouts.forRequest(r.SystemData().RequestID)
+	rollout, err := s.underPlan(r.UncanceledContext(), recipeSet, r.Query("plan") != "", propose, change)
 	if err != nil {
 		return err
 	}
 	return writeRollout(w, r, rollout)
 }
 
-// propose describes a rollout for its plan.
+// underPlan starts or undoes a rollout, under a plan if it has one or needs one.
+func (s API) underPlan(
+	ctx context.Context, recipeSet core.ID, hasPlan bool, propose func() (plan.Proposal, error), change func(*Service) (wire.Rollout, error),
+) (rollout wire.Rollout, _ error) {
+	policies, err := s.Plans.Policies(ctx)
+	if err != nil {
+		return rollout, err
+	}
+	var admitted plan.Admission
+	if hasPlan || policies.Concern(recipeSet) {
+		p, err := propose()
+		if err == nil {
+			admitted, err = s.Plans.Admit(ctx, p)
+		}
+		if err != nil {
+			return rollout, err
+		}
+	}
+	if err := s.Plans.HoldForRollout(ctx, recipeSet); err != nil {
+		return rollout, err
+	}
+	err = admitted.Commit(ctx, nil, func() (err error) {
+		rollout, err = change(s.Rollouts.WithPlan(admitted.Plan()))
+		return err
+	})
+	return rollout, err
+}
+
+// propose describes a rollout for its plan. An upgrade has no request.
 func (s API) propose(r *armhttp.Request, proposal registration.Proposal, body any) plan.Proposal {
+	parts := map[string]any{"the change of the recipe": proposal.Change, "the stages": body}
+	if proposal.Version != "" {
+		parts["the version of the bundled recipe"] = proposal.Version
+	}
 	return plan.Proposal{
-		Kind: wire.PlanOfRollout, Target: proposal.RecipeSet, Source: plan.Source{HTTP: r, Body: body},
-		Parts:   map[string]any{"the change of the recipe": proposal.Change, "the stages": body},
+		Kind: wire.PlanOfRollout, Target: proposal.RecipeSet, Source: plan.Source{HTTP: r, Body: body}, Parts: parts,
 		Preview: func(ctx context.Context, _ plan.Start) (plan.Preview, error) { return s.previewRollout(ctx, proposal) },
 	}
 }
@@ -125,6 +136,10 @@ func (s API) previewRollout(ctx context.Context, proposal registration.Proposal)
 			break
 		}
 	}
+	if proposal.IsUpgrade { // It leaves these unchanged.
+		whole.Resources = slices.DeleteFunc(whole.Resources, func(f wire.ResourceForecast) bool { return harmOf(f) != "" })
+	}
+
 	ref, id := proposal.Change.RecipeRef, proposal.RecipeSet.String()
 	c := change.Change{ID: proposal.RecipeSet, Affected: change.Affected{ID: id}, Action: change.Update}
 	at := "recipes." + ref.ResourceType + "." + ref.Name

@@ -3,6 +3,7 @@ package rollout
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
@@ -29,6 +30,15 @@ func (s *Service) Rollout(ctx context.Context, recipeSet core.ID, q arm.RolloutR
 
 // StartRollout stores a rollout, which [Service.Run] then carries out.
 func (s *Service) StartRollout(ctx context.Context, recipeSet core.ID, q arm.RolloutStart, author core.SystemData) (arm.Rollout, error) {
+	return s.start(ctx, recipeSet, q, author, func() (registration.Proposal, error) {
+		return s.Registrations.Propose(ctx, recipeSet, q.RecipeChange)
+	})
+}
+
+// start calls propose for the version of the recipe set that it changes.
+func (s *Service) start(
+	ctx context.Context, recipeSet core.ID, q arm.RolloutStart, author core.SystemData, propose func() (registration.Proposal, error),
+) (arm.Rollout, error) {
 	stages, err := stagesOf(q)
 	if err != nil {
 		return arm.Rollout{}, err
@@ -37,7 +47,7 @@ func (s *Service) StartRollout(ctx context.Context, recipeSet core.ID, q arm.Rol
 		if err := requireFinished(r); err != nil {
 			return err
 		}
-		proposal, err := s.Registrations.Propose(ctx, recipeSet, q.RecipeChange)
+		proposal, err := propose()
 		if err != nil {
 			return err
 		}
@@ -45,7 +55,10 @@ func (s *Service) StartRollout(ctx context.Context, recipeSet core.ID, q arm.Rol
 			return errEmpty()
 		}
 		progress := arm.Rollout{RecipeRef: r.RecipeRef, State: arm.RolloutRunning, Revision: r.Revision, From: proposal.From, To: proposal.To}
-		*r.Rollout, r.Starts = registration.Rollout{Rollout: progress, Stages: stages, Pause: q.Pause, Author: author, Plan: s.plan}, &proposal
+		*r.Rollout = registration.Rollout{
+			Rollout: progress, Stages: stages, Pause: q.Pause, Author: author, Plan: s.plan, IsUpgrade: proposal.IsUpgrade, Started: time.Now(),
+		}
+		r.Starts = &proposal
 		return nil
 	})
 }

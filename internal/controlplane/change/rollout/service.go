@@ -10,6 +10,7 @@ import (
 	"log/slog"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/change/preview"
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/refresh"
@@ -24,6 +25,7 @@ type Registrations interface {
 	Propose(ctx context.Context, recipeSet core.ID, change arm.RecipeChange) (registration.Proposal, error)
 	UsersOf(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) ([]core.ID, error)
 	LoadRollout(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) (*registration.LoadedRollout, error)
+	ProposalOf(r *registration.LoadedRollout) (registration.Proposal, error)
 	SaveRollout(ctx context.Context, r *registration.LoadedRollout) error
 	CompleteRollout(ctx context.Context, r *registration.LoadedRollout) (refusal string, err error)
 }
@@ -39,6 +41,7 @@ type Resources interface {
 type Service struct {
 	Registrations Registrations
 	Resources     Resources
+	Previews      *preview.Service
 	Store         store.Reader
 	Feed          *changefeed.Broker
 	Types         *manifest.Registry

@@ -61,10 +61,15 @@ func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.Recipe
 	if err != nil {
 		return err
 	}
-	if nextStage(r.Rollout, users) {
-		return s.Registrations.SaveRollout(ctx, r)
+	if !nextStage(r.Rollout, users) {
+		return s.complete(ctx, r)
 	}
-	return s.complete(ctx, r)
+	if r.IsUpgrade {
+		if err := s.keepHarmed(ctx, r); err != nil {
+			return err
+		}
+	}
+	return s.Registrations.SaveRollout(ctx, r)
 }
 
 // progressBy returns the function that advances one resource of a rollout with step. The approval of one environment does not hold up the

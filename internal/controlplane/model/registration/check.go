@@ -45,7 +45,7 @@ func (c Registrations) Check(ctx context.Context, recipeSet core.ID, recipes map
 	if next.Properties, err = jsonvalue.Encode(map[string]any{"recipes": recipes}); err != nil {
 		return nil, err
 	}
-	if err := resource.RecordAskers(stored, &next); err != nil {
+	if err := resource.RecordRegistrations(stored, &next); err != nil {
 		return nil, err
 	}
 	ctx, secrets := redact.With(ctx)

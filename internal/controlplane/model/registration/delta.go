@@ -1,6 +1,7 @@
 package registration
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"reflect"
@@ -22,6 +23,7 @@ func (p *Proposal) describe(stored entry) {
 	next := stored
 	next.fields = jsonvalue.Clone(stored.fields)
 	next.apply(*p)
+	next.version.Path = cmp.Or(p.Version, stored.version.Path)
 	p.From, p.To = stored.template(), next.template()
 
 	p.Delta = nil
@@ -71,7 +73,7 @@ func (c Registrations) DescribeUndo(ctx context.Context, p *Proposal) {
 	if err != nil {
 		return
 	}
-	undone, err := c.openProposal(r.row.Resource, r.Rollout)
+	undone, err := c.ProposalOf(r)
 	if err != nil {
 		return
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
+	"github.com/radial-project/radial/recipes"
 )
 
 // Registrations reads and changes the recipes that are registered in recipe sets.
@@ -34,6 +35,10 @@ func New(p *resource.Provider) Registrations { return Registrations{p} }
 type Proposal struct {
 	RecipeSet core.ID          `json:"catalog"`
 	Change    arm.RecipeChange `json:"change"`
+	// Version, if set, is the template that the registration runs after the change, because it follows the server.
+	Version string `json:"version,omitempty"`
+	// IsUpgrade means that the server has made the proposal, which changes only the version.
+	IsUpgrade bool `json:"upgrade,omitempty"`
 	// Secrets holds the parameter values that the recipe set would seal.
 	Secrets []any `json:"secrets,omitempty"`
 	// Sealed names the changed parameters of which the recipe set would seal a part.
@@ -75,6 +80,9 @@ type entry struct {
 	fields map[string]any
 	// kind and path are the names of two fields, which differ between environments and packs.
 	kind, path string
+	// key is its [recipe.RegistrationKey], and version is set if it follows the server.
+	key     string
+	version recipe.Version
 }
 
 // canonicalRecipe returns ref with its default name and canonical type.
@@ -87,22 +95,23 @@ func (c Registrations) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
 }
 
 // findRegistration returns the entry of a recipe. Changing it changes props.
-func (c Registrations) findRegistration(recipeSet core.ID, props map[string]any, ref arm.RecipeRef) (entry, error) {
-	recipes, _ := props["recipes"].(map[string]any)
-	for resourceType, v := range recipes {
+func (c Registrations) findRegistration(recipeSet core.Resource, props map[string]any, ref arm.RecipeRef) (entry, error) {
+	isPack := recipe.IsPack(recipeSet.ID.Type())
+	for resourceType, v := range jsonvalue.Object(props["recipes"]) {
 		if c.canonicalRecipe(arm.RecipeRef{ResourceType: resourceType, Name: ref.Name}) != ref {
 			continue
 		}
 		fields, _ := v.(map[string]any)
-		if named, _ := fields[ref.Name].(map[string]any); named != nil && !recipe.IsPack(recipeSet.Type()) {
-			return entry{named, "templateKind", "templatePath"}, nil
+		key := recipe.RegistrationKey(resourceType, ref.Name)
+		if named, _ := fields[ref.Name].(map[string]any); named != nil && !isPack {
+			return entry{named, "templateKind", "templatePath", key, recipe.VersionsOf(recipeSet)[key]}, nil
 		}
-		if fields != nil && recipe.IsPack(recipeSet.Type()) && ref.Name == recipe.DefaultName {
-			return entry{fields, "kind", "source"}, nil
+		if fields != nil && isPack && ref.Name == recipe.DefaultName {
+			return entry{fields, "kind", "source", key, recipe.VersionsOf(recipeSet)[key]}, nil
 		}
 	}
 	return entry{}, core.Errorf(core.CodeNotFound, "%s has no recipe %.80q for %.200q: register it first",
-		recipeSet, ref.Name, ref.ResourceType).WithTarget(recipeSet.String())
+		recipeSet.ID, ref.Name, ref.ResourceType).WithTarget(recipeSet.ID.String())
 }
 
 // text returns the first of the fields that is set.
@@ -117,8 +126,15 @@ func (r entry) text(names ...string) string {
 
 // template describes the registered template.
 func (r entry) template() string {
-	return strings.TrimSpace(r.text(r.path, "recipeLocation") + " " + r.text("templateVersion"))
+	path := r.text(r.path, "recipeLocation")
+	if recipes.Follows(path) {
+		path = r.version.Path
+	}
+	return strings.TrimSpace(path + " " + r.text("templateVersion"))
 }
+
+// runsOnly reports whether the registration follows the server, and all its resources have one template.
+func (r entry) runsOnly(path string) bool { return r.version.Path == path && len(r.version.Kept) == 0 }
 
 // apply writes a proposal into the registration, and reports whether that changes the source of its template.
 func (r entry) apply(p Proposal) (moved bool) {
@@ -244,6 +260,9 @@ func (c Registrations) Propose(ctx context.Context, recipeSet core.ID, change ar
 	}
 	change.RecipeRef = c.canonicalRecipe(change.RecipeRef)
 	proposal := Proposal{RecipeSet: stored.ID, Change: change, Current: true}
+	if recipes.Follows(change.TemplatePath) {
+		proposal.Version = recipes.Pinned(change.TemplatePath)
+	}
 	w, empty, err := c.prepareRegistration(ctx, stored, proposal, resource.Request{})
 	if err != nil {
 		return Proposal{}, err
@@ -288,7 +307,7 @@ func (c Registrations) sealedOf(recipeSet core.Resource, change arm.RecipeChange
 // storedRegistration returns a copy of the entry of a recipe, with its parameters still sealed.
 func (c Registrations) storedRegistration(recipeSet core.Resource, ref arm.RecipeRef) (entry, error) {
 	props, _ := jsonvalue.Decode(recipeSet.Properties) // Unreadable properties have no registration.
-	return c.findRegistration(recipeSet.ID, props, ref)
+	return c.findRegistration(recipeSet, props, ref)
 }
 
 // prepareRegistration returns the write that registers a change, and whether the registration stays the same.
@@ -307,13 +326,14 @@ func (c Registrations) prepareRegistration(
 	if err != nil {
 		return w, false, err
 	}
-	entry, err := c.findRegistration(recipeSet.ID, props, proposal.Change.RecipeRef)
+	entry, err := c.findRegistration(recipeSet, props, proposal.Change.RecipeRef)
 	if err != nil {
 		return w, false, err
 	}
 	before := jsonvalue.Clone(entry.fields)
 	entry.apply(proposal)
-	empty = reflect.DeepEqual(jsonvalue.Normalize(before), jsonvalue.Normalize(entry.fields))
+	empty = reflect.DeepEqual(jsonvalue.Normalize(before), jsonvalue.Normalize(entry.fields)) &&
+		(proposal.Version == "" || entry.runsOnly(proposal.Version))
 	resource.ClearUnchangedParameters(recipeSet.ID, props, opened)
 	body := arm.Resource{Location: recipeSet.Location, Tags: recipeSet.Tags, Properties: props, Owner: (*arm.Owner)(&recipeSet.Owner)}
 	w, err = c.provider.Prepare(ctx, recipeSet.ID, tv, req, recipeSet, arm.Put{Resource: body})
@@ -327,12 +347,15 @@ func (c Registrations) WithProposal(ctx context.Context, recipeSet core.Resource
 	if err != nil {
 		return recipeSet, err
 	}
-	entry, err := c.findRegistration(recipeSet.ID, props, proposal.Change.RecipeRef)
+	entry, err := c.findRegistration(recipeSet, props, proposal.Change.RecipeRef)
 	if err != nil {
 		return recipeSet, err
 	}
 	if entry.apply(proposal) && entry.fields[recipe.FieldConnectionSecrets] == nil {
 		entry.fields[recipe.FieldConnectionSecrets] = false // The recipe set's status may be that of an earlier release.
+	}
+	if proposal.Version != "" {
+		entry.fields[entry.path] = proposal.Version
 	}
 	if recipe.IsPack(recipeSet.ID.Type()) && proposal.addsSecret() {
 		entry.fields[recipe.SealedField] = true

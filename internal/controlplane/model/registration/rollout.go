@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
@@ -37,6 +38,10 @@ type Rollout struct {
 	Author core.SystemData `json:"author"`
 	// Plan names the plan that binds the refreshes of the rollout, or of its undoing, if one does.
 	Plan string `json:"plan,omitempty"`
+	// IsUpgrade is as in [Proposal]. Kept holds the resources that an upgrade has reached and left on their templates, by their keys.
+	IsUpgrade bool                   `json:"upgrade,omitempty"`
+	Kept      map[string]recipe.Kept `json:"kept,omitempty"`
+	Started   time.Time              `json:"started,omitzero"`
 }
 
 // RolloutsOf returns the newest rollout of each recipe of a recipe set.
@@ -86,7 +91,8 @@ func (c Registrations) reaching(recipeSet core.Resource, id core.ID) ([]*Rollout
 		_, err = RolloutsOf(recipeSet) // This error names the recipe set.
 	}
 	return slices.DeleteFunc(slices.Clone(rollouts), func(r *Rollout) bool {
-		return !r.Applies() || id.Key() > r.Through || !strings.EqualFold(r.ResourceType, id.Type()) || c.superseded(recipeSet, r)
+		_, isKept := r.Kept[id.Key()]
+		return !r.Applies() || id.Key() > r.Through || isKept || !strings.EqualFold(r.ResourceType, id.Type()) || c.superseded(recipeSet, r)
 	}), err
 }
 
@@ -134,10 +140,18 @@ func (c Registrations) FindRollout(ctx context.Context, r core.Resource) (*arm.R
 	return nil, nil
 }
 
-// superseded reports whether the template that a rollout replaces is no longer registered.
+// superseded reports whether the template that a rollout replaces is no longer registered, or an upgrade's has been pinned.
 func (c Registrations) superseded(recipeSet core.Resource, r *Rollout) bool {
 	entry, err := c.storedRegistration(recipeSet, r.RecipeRef)
-	return err != nil || entry.template() != r.From
+	if err != nil {
+		return true
+	}
+	return entry.template() != r.From || (r.IsUpgrade && entry.version.Path == "")
+}
+
+// ProposalOf returns the change of an unfinished rollout.
+func (c Registrations) ProposalOf(r *LoadedRollout) (Proposal, error) {
+	return c.openProposal(r.row.Resource, r.Rollout)
 }
 
 func (c Registrations) openProposal(recipeSet core.Resource, r *Rollout) (proposal Proposal, err error) {
@@ -155,6 +169,8 @@ type LoadedRollout struct {
 	RecipeSet core.ID
 	// Superseded means that the template which the rollout replaces is no longer registered.
 	Superseded bool
+	// Version is set if the registration follows the server.
+	Version recipe.Version
 	// Starts is the change of a rollout that the caller starts. It is nil after loading.
 	Starts *Proposal
 
@@ -184,6 +200,8 @@ func (c Registrations) LoadRollout(ctx context.Context, recipeSet core.ID, ref a
 		r.all = append(r.all, r.Rollout)
 	}
 	r.RecipeSet, r.Superseded = row.ID, c.superseded(row.Resource, r.Rollout)
+	entry, _ := c.storedRegistration(row.Resource, ref) // A missing registration has no version.
+	r.Version = entry.version
 	secrets := map[string]json.RawMessage{}
 	maps.Copy(secrets, row.Secrets)
 	row.Secrets = secrets
@@ -200,7 +218,7 @@ func (c Registrations) LoadRollout(ctx context.Context, recipeSet core.ID, ref a
 // nextRevision prepares the row for storing a change of the rollout.
 func (r *LoadedRollout) nextRevision() (err error) {
 	if r.Revision++; !r.Applies() {
-		r.Current = nil
+		r.Current, r.Kept = nil, nil
 		delete(r.row.Secrets, r.secretName())
 	}
 	r.row.Decoded.Rollouts, err = json.Marshal(r.all)
@@ -230,7 +248,10 @@ func (c Registrations) SaveRollout(ctx context.Context, r *LoadedRollout) error 
 // accepts the change, it stores nothing and returns the reason.
 func (c Registrations) CompleteRollout(ctx context.Context, r *LoadedRollout) (refusal string, err error) {
 	var w store.Write
-	proposal, err := c.openProposal(r.row.Resource, r.Rollout)
+	if r.IsUpgrade {
+		r.Author = r.row.SystemData
+	}
+	proposal, err := c.ProposalOf(r)
 	if err == nil {
 		redact.Mask(ctx, proposal.Secrets)
 		w, _, err = c.prepareRegistration(ctx, r.row.Resource, proposal, resource.Request{SystemData: r.Author})
@@ -242,6 +263,9 @@ func (c Registrations) CompleteRollout(ctx context.Context, r *LoadedRollout) (r
 		return redact.Text(ctx, err.Error()), nil
 	}
 	r.State = arm.RolloutSucceeded
+	if err := c.recordVersion(r, proposal, w.Resource); err != nil {
+		return "", err
+	}
 	if err := r.nextRevision(); err != nil {
 		return "", err
 	}

@@ -34,7 +34,8 @@ func (p *Provider) HoldPack(ctx context.Context, environment, pack core.Resource
 	if err != nil {
 		return w, err
 	}
-	if held.Status, err = (Status{Authorship: packStatus.Authorship, Askers: recipe.Asking(pack)}).Encode(); err != nil {
+	heldStatus := Status{Authorship: packStatus.Authorship, Askers: recipe.Asking(pack), Versions: packStatus.Versions}
+	if held.Status, err = heldStatus.Encode(); err != nil {
 		return w, err
 	}
 	props, err := jsonvalue.Decode(pack.Properties)

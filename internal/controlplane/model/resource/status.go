@@ -32,6 +32,8 @@ type Status struct {
 	ManagedSecret string `json:"managedSecret,omitempty"`
 	// Askers is set in environments and recipe packs. It lists the registered recipes that get the secret values of connections.
 	Askers recipe.Askers `json:"connectionSecrets,omitzero"`
+	// Versions is set there too. It says which templates the recipes run that follow the server.
+	Versions recipe.Versions `json:"versions,omitempty"`
 	grant.Record
 	// RecipeStatus is the result of the last run: success, setupError or executionError.
 	RecipeStatus string `json:"recipeStatus,omitempty"`
@@ -129,8 +131,9 @@ func (s Status) ShowManagedSecret(props map[string]any) {
 
 func isRecipeSet(id core.ID) bool { return recipe.IsPack(id.Type()) || core.IsEnvironment(id.Type()) }
 
-// RecordAskers stores in the write of an environment or a recipe pack which of its recipes get the secret values of connections.
-func RecordAskers(stored core.Resource, next *core.Resource) error {
+// RecordRegistrations stores in the write of an environment or a recipe pack which of its recipes get the secret values of connections,
+// and which versions its bundled recipes have.
+func RecordRegistrations(stored core.Resource, next *core.Resource) error {
 	if !isRecipeSet(next.ID) {
 		return nil
 	}
@@ -139,6 +142,7 @@ func RecordAskers(stored core.Resource, next *core.Resource) error {
 		return err
 	}
 	status.Askers = recipe.AskersAfter(stored, *next)
+	status.Versions = recipe.VersionsAfter(stored, *next)
 	next.Status, err = status.Encode()
 	return err
 }

@@ -167,7 +167,7 @@ func (w *write) seal(ctx context.Context) error {
 	if _, err := w.p.sealEchoes(&w.Write.Resource); err != nil {
 		return err
 	}
-	return cmp.Or(w.recordHome(), RecordAskers(stored, &w.Write.Resource))
+	return cmp.Or(w.recordHome(), RecordRegistrations(stored, &w.Write.Resource))
 }
 
 func (w *write) checkRules(ctx context.Context) error {

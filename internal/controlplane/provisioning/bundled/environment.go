@@ -20,7 +20,7 @@ func Environment() map[string]any {
 }
 
 func registration(r recipes.Recipe) map[string]any {
-	entry := map[string]any{"templateKind": "template", "templatePath": Paths()[r.Dir]}
+	entry := map[string]any{"templateKind": "template", "templatePath": recipes.BuiltinPrefix + r.Dir}
 	if r.ConnectionSecrets {
 		entry[recipe.FieldConnectionSecrets] = true
 	}

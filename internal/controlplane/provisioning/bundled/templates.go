@@ -1,10 +1,11 @@
 // Package bundled serves the recipes that come with Radial, and describes the environment that a new installation starts with.
 //
-// A bundled template is registered as builtin:NAME@DIGEST. From then on the store has a copy, so that a server of another release runs
-// the same template.
+// A bundled template is registered as builtin:NAME, or pinned as builtin:NAME@DIGEST. From then on the store has a copy, so that a server
+// of another release can run the same template.
 package bundled
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -60,8 +61,11 @@ func NewTemplates(s store.Store, feed *changefeed.Broker, sealer *seal.Sealer, n
 	}
 }
 
-// Read returns the template with a path, and stores it if this is its first use.
+// Read returns the template with a path, and stores it if this is its first use. Without a digest, it is that of this release.
 func (t Templates) Read(ctx context.Context, path string) ([]byte, error) {
+	if !strings.Contains(path, "@") {
+		path = cmp.Or(t.paths[nameOf(path)], path)
+	}
 	key := digest.FromString(path).Encoded()
 	record, err := t.table.Get(ctx, key)
 	if !core.IsCode(err, core.CodeNotFound) {
@@ -75,8 +79,8 @@ func (t Templates) Read(ctx context.Context, path string) ([]byte, error) {
 			name, strings.Join(slices.Sorted(maps.Keys(t.paths)), ", "))
 	case path != current:
 		// The detail tells this from an outage of a registry, so that nobody is asked to approve a run that must fail.
-		return nil, core.Errorf(core.CodeRecipeDownload, "%.120q lacks the digest of a version that this installation has: use %s",
-			path, current).WithDetails(core.Error{Code: core.CodeRecipeInvalid, Message: "the recipe cannot run until its path is replaced"})
+		return nil, core.Errorf(core.CodeRecipeDownload, "%.120q names a version that this installation lacks: use %s", path, recipes.Unpinned(path)).
+			WithDetails(core.Error{Code: core.CodeRecipeInvalid, Message: "the recipe cannot run until its path is replaced"})
 	}
 
 	content := t.embedded(recipes.Recipe{Dir: name})
@@ -123,8 +127,8 @@ func (t Templates) StoreOnWrite(kinds map[string]resource.Kind) {
 
 // storeNamedIn stores each template of this release whose path occurs in a JSON value.
 func (t Templates) storeNamedIn(ctx context.Context, value any) error {
-	for _, path := range pinnedPaths(value) {
-		if path != t.paths[nameOf(path)] {
+	for _, path := range builtinPaths(value) {
+		if path != t.paths[nameOf(path)] && !recipes.Follows(path) {
 			continue
 		}
 		if _, err := t.Read(ctx, path); err != nil {
@@ -136,29 +140,29 @@ func (t Templates) storeNamedIn(ctx context.Context, value any) error {
 
 // describeMissing returns a warning for each path in a JSON value that names a version which this installation lacks.
 func (t Templates) describeMissing(ctx context.Context, value any) (warnings []string) {
-	for _, path := range pinnedPaths(value) {
+	for _, path := range builtinPaths(value) {
 		current, known := t.paths[nameOf(path)]
-		if !known || path == current {
+		if !known || path == current || recipes.Follows(path) {
 			continue
 		}
 		if _, err := t.Read(ctx, path); core.IsCode(err, core.CodeRecipeDownload) {
 			warnings = append(warnings, fmt.Sprintf("this installation lacks the version %.40s…, so that recipe cannot run: "+
-				"replace its path with %s, or restore a backup of Radial's database that has it", path, current))
+				"replace its path with %s, or restore a backup of Radial's database that has it", path, recipes.Unpinned(path)))
 		}
 	}
 	return warnings
 }
 
-// pinnedPaths returns the paths of the form builtin:NAME@DIGEST in a JSON value, sorted and each once.
-func pinnedPaths(value any) (paths []string) {
+// builtinPaths returns the paths of bundled templates in a JSON value, sorted and each once.
+func builtinPaths(value any) (paths []string) {
 	switch value := value.(type) {
 	case string:
-		if strings.HasPrefix(value, recipes.BuiltinPrefix) && strings.Contains(value, "@") {
+		if strings.HasPrefix(value, recipes.BuiltinPrefix) {
 			return []string{value}
 		}
 	case map[string]any:
 		for _, field := range value {
-			paths = append(paths, pinnedPaths(field)...)
+			paths = append(paths, builtinPaths(field)...)
 		}
 	}
 	slices.Sort(paths)

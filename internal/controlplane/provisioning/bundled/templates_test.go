@@ -20,13 +20,14 @@ func TestRegisteredTemplatesOutliveTheirRelease(t *testing.T) {
 	plane.Put(servertest.EnvironmentID("default"), "2023-10-01-preview", `{"properties":{"compute":{"kind":"kubernetes"},
 		"recipes":{"Radius.Data/redisCaches":{"default":{"templateKind":"template","templatePath":"`+paths["redis"]+`"}}}}}`)
 	plane.Put(core.GroupID("default").Resource("Radius.Core/recipePacks", "pack").String(), "2025-08-01-preview",
-		`{"properties":{"recipes":{"Radius.Data/mySqlDatabases":{"kind":"bicep","source":"`+paths["mysql"]+`"}}}}`)
+		`{"properties":{"recipes":{"Radius.Data/mySqlDatabases":{"kind":"bicep","source":"builtin:mysql"}}}}`)
 
 	upgraded, next := templates.InRelease("redis", "next")
 	for path, want := range map[string]string{
-		paths["redis"]: string(recipes.Recipe{Dir: "redis"}.Template()),
-		paths["mysql"]: string(recipes.Recipe{Dir: "mysql"}.Template()),
-		next:           "next",
+		paths["redis"]:  string(recipes.Recipe{Dir: "redis"}.Template()),
+		paths["mysql"]:  string(recipes.Recipe{Dir: "mysql"}.Template()),
+		next:            "next",
+		"builtin:redis": "next",
 	} {
 		if got, err := upgraded.Read(t.Context(), path); err != nil || string(got) != want {
 			t.Errorf("after an upgrade, %s is %.40q (%v), want %.40q", path, got, err, want)
@@ -41,13 +42,15 @@ func TestRegisteredTemplatesOutliveTheirRelease(t *testing.T) {
 	exported := map[string]any{"recipes": map[string]any{"stored": paths["redis"], "current": next, "lost": "builtin:redis@sha256:00"}}
 	warnings, err := kinds["applications.core/environments"].Review(t.Context(),
 		resource.Revision{Subject: resource.Subject{Properties: exported}})
-	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "replace its path with "+next) {
-		t.Errorf("got %q (%v), want one warning of the lost version", warnings, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(warnings) != 1 || !strings.Contains(warnings[0], "replace its path with builtin:redis,") {
+		t.Errorf("got %q, want one warning of the lost version", warnings)
 	}
 
 	for path, want := range map[string]string{
-		"builtin:redis":           "use " + paths["redis"],
-		"builtin:redis@sha256:00": "use " + paths["redis"],
+		"builtin:redis@sha256:00": "use builtin:redis",
 		"builtin:../redis":        "aws-s3, cloudbucket, cloudnativepg, containers, ",
 	} {
 		if _, err := templates.Read(t.Context(), path); !core.IsCode(err, core.CodeRecipeDownload) || !strings.Contains(err.Error(), want) {
