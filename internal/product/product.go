@@ -47,9 +47,23 @@ type Product struct {
 
 	// StartComment is in the start script of every version of its recipe, and tells that script from one of the user.
 	StartComment string
-	// ScriptFixes lists what an existing server gets only with the parameter updateScripts.
+	// ScriptFixes lists what a server may lack that has its scripts in its pod template, as before 0.9.0.
 	ScriptFixes []ScriptFix
 }
+
+// A bundled server runs StartCommand in a shell. It gets its start script and its probe as these variables from a ConfigMap.
+const (
+	StartCommand  = `eval "${` + StartVariable + `:?}"`
+	StartVariable = "START_SCRIPT"
+	ReadyVariable = "READY_SCRIPT"
+)
+
+// RecipeRevision is what this version's recipes write into AnnotationRevision of their StatefulSets. A recipe with a lower one, or
+// none, lacks a mend for an outage, a loss or a leak.
+const (
+	AnnotationRevision = "radapp.io/recipe-revision"
+	RecipeRevision     = 1
+)
 
 // ScriptFix is a correction of a start script or of a readiness probe.
 type ScriptFix struct {

@@ -4,21 +4,17 @@ metadata description = 'A MongoDB replica set with one user.'
 metadata radial = { product: 'mongodb' }
 
 import {
-  backupVolumeOf
+  Jobs
+  backupPodOf
+  backupSettingsOf
   bucketAccountOf
   bucketProblems
-  bucketVariables
-  doNotEvict
   encryptionProblem
-  encryptionVariables
-  jobAccountOf
-  jobCommand
-  originVariables
-  withoutToken
+  verifyPodOf
 } from '../shared/backups.bicep'
 import {
+  defaultImageOf
   hasInitSql
-  hasRun
   isUnprivileged
   keptContainer
   keptEnv
@@ -27,6 +23,7 @@ import {
   legacyProblem
   onlyKept
   restartProblem
+  runRecord
   writerOf
 } from '../shared/earlier.bicep'
 import { generatedVersion, recordAnnotations, rotationEnv, rotationPod, rotationRefusalOf, suppliedVersion } from '../shared/passwords.bicep'
@@ -38,7 +35,9 @@ import {
   memoryVariable
   peersVariables
   podSecurityOf
+  scriptVariables
   settingsVariable
+  startCommand
   variablesOf
 } from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
@@ -51,7 +50,7 @@ extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kub
 @description('The recipe context, supplied by Radial.')
 param context object
 
-@description('Container image of the server. If empty, the official one is used.')
+@description('Container image of the server. If empty, a new server gets the official one, and keeps it.')
 param image string = ''
 
 @description('Number of servers.')
@@ -81,7 +80,7 @@ param disruptionBudget bool = true
 @description('Whether the cluster assigns the user and group ids of the pods.')
 param openShift bool = false
 
-@description('Whether an existing server gets this version\'s start scripts, which restarts it if they differ.')
+@description('Whether a server from before 0.9.0 gets the present start scripts now, which restarts it.')
 param updateScripts bool = false
 
 @description('Cron schedule of backups, in UTC. If empty, there are none.')
@@ -166,8 +165,9 @@ var scripts = {
 var productEnv = { DATABASE: properties.?database ?? 'mongo_db', USERNAME: username }
 var database = productEnv.DATABASE
 
-var officialImage = 'docker.io/library/mongo:7.0'
-var wantedImage = empty(image) ? '${officialImage}-jammy' : image
+var officialImage = 'docker.io/library/mongo:7.0-jammy'
+var defaultImage = defaultImageOf(officialImage, image, earlierServer, earlierRecord)
+var wantedImage = empty(image) ? defaultImage : image
 var numbering = { firstMajor: 4, lastMinor: { '4': 4, '5': 0, '6': 0, '7': 0 } }
 var version = versionOf(wantedImage, numbering)
 var volumeProblem = imageProblem(wantedImage, writer, compatibility)
@@ -216,14 +216,13 @@ var secrets = {
 
 // ---- The server ----
 //
-// A function's result is unknown or secret as a whole if one argument is. The objects are therefore written out, so
-// that validation and previews see each field.
+// A function's result is unknown or secret as a whole if one argument is. The server's objects are therefore written
+// out, so that validation and previews see each field.
 
 var properties = context.resource.?properties ?? {}
 var namespace = context.runtime.kubernetes.namespace
 var replicated = replicas > 1
 var placement = placementOf(pod)
-var jobPlacement = jobPlacementOf(placement)
 
 var problems = [
   ...productProblems
@@ -281,11 +280,7 @@ var rolloutEnv = empty(settings) ? [] : [{ name: 'ROLLOUT_SETTINGS', value: chec
 resource peers 'core/ConfigMap@v1' = {
   metadata: { name: '${name}-peers', labels: labels }
   data: {
-    // A server that began without a distribution in its tag keeps that image, because nobody knows which one it was.
-    image: refuseOr(
-      [legacyProblem(earlierServer)],
-      empty(image) && hasRun(officialImage, earlierServer, earlierRecord) ? officialImage : wantedImage
-    )
+    image: refuseOr([legacyProblem(earlierServer)], wantedImage)
     replicas: refuseOr([volumeProblem, placementProblem], string(replicas))
     settings: refuseOr([restartProblem(rolloutEnv, earlierServer, earlierRecord)], checkedSettings)
     unprivileged: unprivileged ? 'true' : 'false'
@@ -352,25 +347,35 @@ resource podsService 'core/Service@v1' = {
   dependsOn: [peers]
 }
 
-var kept = keptContainer(earlierServer, updateScripts, settings)
+var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
+var serverResources = empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
+var ownEnv = keptEnv(env, earlierServer, earlierRecord)
+var podInputs = { image: serverImage, env: ownEnv, rolloutEnv: rolloutEnv, placement: placement, resources: serverResources }
+var kept = keptContainer(updateScripts, podInputs, earlierServer, earlierRecord)
 var peersEnv = peersVariables(name)
 var startEnv = [
+  ...scriptVariables(name)
   ...peersEnv
   ...(empty(settingRules) ? [] : [settingsVariable(name)])
   ...((product.?sizesCache ?? false) ? [memoryVariable] : [])
 ]
-var serverEnv = [...keptEnv(kept, env, earlierServer, earlierRecord), ...onlyKept(kept, 'env', startEnv), ...rolloutEnv]
+var serverEnv = [...ownEnv, ...onlyKept(kept, 'env', startEnv), ...rolloutEnv]
 var podAnnotations = empty(suppliedPassword)
   ? generatedVersion(secret.data, earlierRecord)
   : suppliedVersion(secret.data)
 var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 'volumeMounts', [{ name: 'shm' }]))
-var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
+
+resource serverScripts 'core/ConfigMap@v1' = {
+  metadata: { name: '${name}-scripts', labels: labels }
+  data: { 'start.sh': scripts.start, 'ready.sh': scripts.ready }
+  dependsOn: [peers]
+}
 
 resource server 'apps/StatefulSet@v1' = {
   metadata: {
     name: name
     labels: productLabels
-    annotations: { ...claimAnnotations(product.fixedPrimary, replicas), ...placementRecord(placement) }
+    annotations: { ...claimAnnotations(product.fixedPrimary, replicas), ...placementRecord(placement), ...runRecord(defaultImage) }
   }
   spec: {
     replicas: replicas
@@ -407,11 +412,11 @@ resource server 'apps/StatefulSet@v1' = {
           {
             name: product.name
             image: serverImage
-            command: kept.?command ?? [product.shell, '-c', scripts.start]
+            command: kept.?command ?? startCommand(product.shell)
             workingDir: '/data'
             env: serverEnv
             ports: [{ name: product.name, containerPort: product.port }]
-            resources: empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
+            resources: serverResources
             startupProbe: {
               exec: { command: ['sh', '-c', product.startedCommand] }
               periodSeconds: 1
@@ -432,6 +437,7 @@ resource server 'apps/StatefulSet@v1' = {
       }
     }
   }
+  dependsOn: [serverScripts]
 }
 
 resource record 'core/ConfigMap@v1' = {
@@ -475,169 +481,55 @@ resource backupVolume 'core/PersistentVolumeClaim@v1' = if (hasOwnClaim) {
   dependsOn: [peers]
 }
 
-// radial backup builds its Jobs from this ConfigMap and the StatefulSet. Its backup Job equals that of the CronJob.
+var jobs Jobs = {
+  name: name
+  resourceId: context.resource.id
+  serverImage: serverImage
+  clientImage: clientImage
+  shell: product.shell
+  scripts: scripts
+  env: env
+  security: podSecurity
+  placement: jobPlacementOf(placement)
+  claim: claim
+  bucket: { url: backupBucket, secretName: backupSecret, account: bucketAccount, encryption: backupEncryption, image: backupImage }
+}
+
+// Scheduled and manual backups both run in this pod.
+var backupPod = backupPodOf(jobs, backupKeep, backupDisk)
+var verifyPod = verifyPodOf(jobs, backupVerifyMemory, backupVerifyDisk)
+
 resource backupSettings 'core/ConfigMap@v1' = {
   metadata: { name: backupName, labels: productLabels }
   data: {
-    server: name
-    image: clientImage
-    shell: product.shell
-    'backup.sh': scripts.backup
-    'identify.sh': scripts.identify
-    'restore.sh': scripts.restore
-    keep: string(backupKeep)
-    claim: claim
-    disk: backupDisk
-    bucket: backupBucket
-    bucketSecret: backupSecret
-    bucketServiceAccount: bucketAccount
-    bucketEncryption: any(empty(backupEncryption) ? null : backupEncryption)
-    bucketImage: backupImage
-    placement: any(empty(jobPlacement) ? null : string(jobPlacement))
+    ...backupSettingsOf(jobs, backupKeep, backupDisk)
+    backupPod: string(backupPod)
+    verifyPod: string(verifyPod)
     verifyDisk: backupVerifyDisk
     verifyMemory: backupVerifyMemory
   }
   dependsOn: [server, backupVolume]
 }
 
-var bucketEnv = hasBucket ? bucketVariables(backupBucket, backupSecret, bucketAccount) : []
-var storeImage = hasBucket ? backupImage : clientImage
-var backupResources = {
-  requests: { cpu: '50m', memory: '64Mi', ...(empty(claim) ? { 'ephemeral-storage': backupDisk } : {}) }
-}
-var backupMounts = [{ name: 'backup', mountPath: '/backup', subPath: name }] // The subPath hides all other data in the claim.
-
+// A Job has a deadline, because a backup that hangs must not block all later ones.
 resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
   metadata: { name: backupName, labels: labels }
   spec: {
     schedule: backupSchedule
     timeZone: 'Etc/UTC'
     concurrencyPolicy: 'Forbid'
-    jobTemplate: {
-      spec: {
-        backoffLimit: 2
-        activeDeadlineSeconds: 21600 // A backup that hangs must not block all later ones.
-        template: {
-          metadata: {
-            labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
-            annotations: { ...(jobPlacement.?annotations ?? {}), ...doNotEvict, ...withoutToken(bucketAccount, 'dump') }
-          }
-          spec: {
-            nodeSelector: jobPlacement.?nodeSelector
-            tolerations: jobPlacement.?tolerations
-            affinity: jobPlacement.?affinity
-            priorityClassName: jobPlacement.?priorityClassName
-            imagePullSecrets: jobPlacement.?imagePullSecrets
-            restartPolicy: 'Never'
-            serviceAccountName: jobAccountOf(bucketAccount)
-            automountServiceAccountToken: false
-            enableServiceLinks: false
-            securityContext: podSecurity
-            initContainers: [
-              {
-                name: 'dump'
-                image: clientImage
-                command: jobCommand
-                args: ['dump', product.shell, scripts.backup, scripts.identify]
-                workingDir: '/backup'
-                env: [...originVariables(name, serverImage, context.resource.id), ...env]
-                resources: backupResources
-                securityContext: containerSecurity
-                volumeMounts: backupMounts
-              }
-            ]
-            containers: [
-              {
-                name: 'store'
-                image: storeImage
-                command: jobCommand
-                args: ['store']
-                workingDir: '/backup'
-                env: [
-                  { name: 'BACKUP_CLAIM', value: claim }
-                  { name: 'BACKUP_KEEP', value: string(backupKeep) }
-                  ...bucketEnv
-                  ...encryptionVariables(backupEncryption)
-                ]
-                resources: backupResources
-                securityContext: containerSecurity
-                volumeMounts: backupMounts
-              }
-            ]
-            volumes: [backupVolumeOf(claim)]
-          }
-        }
-      }
-    }
+    jobTemplate: { spec: { backoffLimit: 2, activeDeadlineSeconds: 21600, template: backupPod } }
   }
   dependsOn: [server, backupVolume]
 }
 
-var verifyLimits = { memory: backupVerifyMemory, 'ephemeral-storage': backupVerifyDisk }
-var verifyResources = { requests: { cpu: '50m', ...verifyLimits }, limits: verifyLimits }
-var workMount = { name: 'work', mountPath: '/scratch' }
-var fetchMount = hasBucket
-  ? { name: 'backup', mountPath: '/backup' }
-  : { name: 'backup', mountPath: '/backup/${name}', subPath: name, readOnly: true }
-
-// Its pod equals that of radial backup verify. The container that runs the backup's code gets no Secret, and cannot see
-// other backups. It inherits no labels or annotations, which could admit it to a network or give it an identity.
 resource verify 'batch/CronJob@v1' = if (!empty(backupVerifySchedule)) {
   metadata: { name: '${name}-verify', labels: labels }
   spec: {
     schedule: backupVerifySchedule
     timeZone: 'Etc/UTC'
     concurrencyPolicy: 'Forbid'
-    jobTemplate: {
-      spec: {
-        backoffLimit: 1
-        activeDeadlineSeconds: 21600
-        template: {
-          metadata: {
-            labels: { 'app.kubernetes.io/instance': '${name}-verify' }
-            annotations: { ...doNotEvict, ...withoutToken(bucketAccount, 'verify') }
-          }
-          spec: {
-            nodeSelector: jobPlacement.?nodeSelector
-            tolerations: jobPlacement.?tolerations
-            affinity: jobPlacement.?affinity
-            priorityClassName: jobPlacement.?priorityClassName
-            imagePullSecrets: jobPlacement.?imagePullSecrets
-            restartPolicy: 'Never'
-            serviceAccountName: jobAccountOf(bucketAccount)
-            automountServiceAccountToken: false
-            enableServiceLinks: false
-            securityContext: podSecurity
-            initContainers: [
-              {
-                name: 'fetch'
-                image: storeImage
-                command: jobCommand
-                args: ['fetch_newest', name, '/scratch/backup']
-                workingDir: '/backup'
-                env: bucketEnv
-                resources: verifyResources
-                securityContext: containerSecurity
-                volumeMounts: [fetchMount, workMount]
-              }
-            ]
-            containers: [
-              {
-                name: 'verify'
-                image: serverImage
-                command: ['bash', '-c', scripts.verify, 'verify']
-                args: [scripts.restore]
-                workingDir: '/scratch/backup'
-                resources: verifyResources
-                securityContext: containerSecurity
-                volumeMounts: [workMount]
-              }
-            ]
-            volumes: [backupVolumeOf(hasBucket ? '' : claim), { name: 'work', emptyDir: {} }]
-          }
-        }
-      }
-    }
+    jobTemplate: { spec: { backoffLimit: 1, activeDeadlineSeconds: 21600, template: verifyPod } }
   }
   dependsOn: [server, backupVolume]
 }
@@ -654,7 +546,7 @@ resource connection 'core/Secret@v1' = if (hasConnection) {
 }
 
 output recipeWarning string = keptWarning(
-  hasInitSql(env) && keptEnv(kept, env, earlierServer, earlierRecord) != env,
+  hasInitSql(env) && ownEnv != env,
   replicated && empty(onlyKept(kept, 'env', peersEnv))
 )
 

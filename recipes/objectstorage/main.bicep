@@ -3,22 +3,19 @@ metadata description = 'An S3 bucket, served by the Versity S3 Gateway.'
 // A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
 metadata radial = { product: 'objectstorage' }
 
-import {
-  backupVolumeOf
-  bucketAccountOf
-  bucketProblems
-  bucketVariables
-  doNotEvict
-  encryptionProblem
-  encryptionVariables
-  jobAccountOf
-  jobCommand
-  originVariables
-  withoutToken
-} from '../shared/backups.bicep'
-import { keptContainer, keptProbe, onlyKept } from '../shared/earlier.bicep'
+import { Jobs, backupPodOf, backupSettingsOf, bucketAccountOf, bucketProblems, encryptionProblem } from '../shared/backups.bicep'
+import { defaultImageOf, keptContainer, keptProbe, onlyKept, runRecord } from '../shared/earlier.bicep'
 import { Pod, jobPlacementOf, moveProblem, placementOf, placementProblems, placementRecord } from '../shared/placement.bicep'
-import { claimAnnotations, claimSpec, containerSecurity, memoryVariable, podSecurityOf, variablesOf } from '../shared/pods.bicep'
+import {
+  claimAnnotations
+  claimSpec
+  containerSecurity
+  memoryVariable
+  podSecurityOf
+  scriptVariables
+  startCommand
+  variablesOf
+} from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
 import { isPlainName, isQuantity, problemIf, refuseOr, script } from '../shared/text.bicep'
 
@@ -27,7 +24,7 @@ extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kub
 @description('The recipe context, supplied by Radial.')
 param context object
 
-@description('Container image of the server. If empty, the official one is used.')
+@description('Container image of the server. If empty, a new server gets the official one, and keeps it.')
 param image string = ''
 
 @description('Number of servers.')
@@ -57,7 +54,7 @@ param disruptionBudget bool = true
 @description('Whether the cluster assigns the user and group ids of the pods.')
 param openShift bool = false
 
-@description('Whether an existing server gets this version\'s start scripts, which restarts it if they differ.')
+@description('Whether a server from before 0.9.0 gets the present start scripts now, which restarts it.')
 param updateScripts bool = false
 
 @description('Cron schedule of backups, in UTC. If empty, there are none.')
@@ -125,7 +122,9 @@ var bucket = properties.?containerName ?? 'data'
 // The scripts get these variables, besides NAME, HOST, DOMAIN and PASSWORD.
 var productEnv = { BUCKET: bucket, USERNAME: 'radial' }
 
-var serverImage = empty(image) ? 'docker.io/versity/versitygw:v1.8.0' : image
+var officialImage = 'docker.io/versity/versitygw:v1.8.0'
+var defaultImage = defaultImageOf(officialImage, image, earlierServer, earlierRecord)
+var serverImage = empty(image) ? defaultImage : image
 var clientImage = backupImage // The gateway's image has no client for backup.sh and restore.sh.
 
 var productProblems = [
@@ -156,14 +155,13 @@ var secrets = {
 
 // ---- The server ----
 //
-// A function's result is unknown or secret as a whole if one argument is. The objects are therefore written out, so
-// that validation and previews see each field.
+// A function's result is unknown or secret as a whole if one argument is. The server's objects are therefore written
+// out, so that validation and previews see each field.
 
 var properties = context.resource.?properties ?? {}
 var namespace = context.runtime.kubernetes.namespace
 var replicated = replicas > 1
 var placement = placementOf(pod)
-var jobPlacement = jobPlacementOf(placement)
 
 var problems = [
   ...productProblems
@@ -203,6 +201,11 @@ resource earlierPod 'core/Pod@v1' existing = if (empty(storage)) {
 }
 
 var placementProblem = empty(storage) ? moveProblem(placement, earlierServer, earlierPod) : ''
+
+@nullIfNotFound()
+resource earlierRecord 'core/ConfigMap@v1' existing = {
+  metadata: { name: '${name}-version' }
+}
 
 resource secret 'core/Secret@v1' = {
   metadata: {
@@ -246,18 +249,25 @@ resource podsService 'core/Service@v1' = {
   }
 }
 
-var kept = keptContainer(earlierServer, updateScripts, {})
-var startEnv = (product.?sizesCache ?? false) ? [memoryVariable] : []
+var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
+var serverResources = empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
+var podInputs = { image: serverImage, env: env, rolloutEnv: [], placement: placement, resources: serverResources }
+var kept = keptContainer(updateScripts, podInputs, earlierServer, earlierRecord)
+var startEnv = [...scriptVariables(name), ...((product.?sizesCache ?? false) ? [memoryVariable] : [])]
 var serverEnv = [...env, ...onlyKept(kept, 'env', startEnv)]
 var podAnnotations = json(refuseOr([placementProblem], '{}'))
 var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 'volumeMounts', [{ name: 'shm' }]))
-var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
+
+resource serverScripts 'core/ConfigMap@v1' = {
+  metadata: { name: '${name}-scripts', labels: labels }
+  data: { 'start.sh': scripts.start, 'ready.sh': scripts.ready }
+}
 
 resource server 'apps/StatefulSet@v1' = {
   metadata: {
     name: name
     labels: productLabels
-    annotations: { ...claimAnnotations(product.fixedPrimary, replicas), ...placementRecord(placement) }
+    annotations: { ...claimAnnotations(product.fixedPrimary, replicas), ...placementRecord(placement), ...runRecord(defaultImage) }
   }
   spec: {
     replicas: replicas
@@ -294,11 +304,11 @@ resource server 'apps/StatefulSet@v1' = {
           {
             name: product.name
             image: serverImage
-            command: kept.?command ?? [product.shell, '-c', scripts.start]
+            command: kept.?command ?? startCommand(product.shell)
             workingDir: '/data'
             env: serverEnv
             ports: [{ name: product.name, containerPort: product.port }]
-            resources: empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
+            resources: serverResources
             startupProbe: {
               exec: { command: ['sh', '-c', product.startedCommand] }
               periodSeconds: 1
@@ -319,7 +329,13 @@ resource server 'apps/StatefulSet@v1' = {
       }
     }
   }
-  dependsOn: [secret]
+  dependsOn: [secret, serverScripts]
+}
+
+resource record 'core/ConfigMap@v1' = {
+  metadata: { name: '${name}-version', labels: labels }
+  data: { image: serverImage }
+  dependsOn: [server]
 }
 
 resource budget 'policy/PodDisruptionBudget@v1' = if (replicated && disruptionBudget) {
@@ -352,98 +368,37 @@ resource backupVolume 'core/PersistentVolumeClaim@v1' = if (hasOwnClaim) {
   spec: claimSpec(backupStorage, storageClass)
 }
 
-// radial backup builds its Jobs from this ConfigMap and the StatefulSet. Its backup Job equals that of the CronJob.
+var jobs Jobs = {
+  name: name
+  resourceId: context.resource.id
+  serverImage: serverImage
+  clientImage: clientImage
+  shell: product.shell
+  scripts: scripts
+  env: env
+  security: podSecurity
+  placement: jobPlacementOf(placement)
+  claim: claim
+  bucket: { url: backupBucket, secretName: backupSecret, account: bucketAccount, encryption: backupEncryption, image: backupImage }
+}
+
+// Scheduled and manual backups both run in this pod.
+var backupPod = backupPodOf(jobs, backupKeep, backupDisk)
+
 resource backupSettings 'core/ConfigMap@v1' = {
   metadata: { name: backupName, labels: productLabels }
-  data: {
-    server: name
-    image: clientImage
-    shell: product.shell
-    'backup.sh': scripts.backup
-    'identify.sh': scripts.identify
-    'restore.sh': scripts.restore
-    keep: string(backupKeep)
-    claim: claim
-    disk: backupDisk
-    bucket: backupBucket
-    bucketSecret: backupSecret
-    bucketServiceAccount: bucketAccount
-    bucketEncryption: any(empty(backupEncryption) ? null : backupEncryption)
-    bucketImage: backupImage
-    placement: any(empty(jobPlacement) ? null : string(jobPlacement))
-  }
+  data: { ...backupSettingsOf(jobs, backupKeep, backupDisk), backupPod: string(backupPod) }
   dependsOn: [server, backupVolume]
 }
 
-var bucketEnv = hasBucket ? bucketVariables(backupBucket, backupSecret, bucketAccount) : []
-var storeImage = hasBucket ? backupImage : clientImage
-var backupResources = {
-  requests: { cpu: '50m', memory: '64Mi', ...(empty(claim) ? { 'ephemeral-storage': backupDisk } : {}) }
-}
-var backupMounts = [{ name: 'backup', mountPath: '/backup', subPath: name }] // The subPath hides all other data in the claim.
-
+// A Job has a deadline, because a backup that hangs must not block all later ones.
 resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
   metadata: { name: backupName, labels: labels }
   spec: {
     schedule: backupSchedule
     timeZone: 'Etc/UTC'
     concurrencyPolicy: 'Forbid'
-    jobTemplate: {
-      spec: {
-        backoffLimit: 2
-        activeDeadlineSeconds: 21600 // A backup that hangs must not block all later ones.
-        template: {
-          metadata: {
-            labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
-            annotations: { ...(jobPlacement.?annotations ?? {}), ...doNotEvict, ...withoutToken(bucketAccount, 'dump') }
-          }
-          spec: {
-            nodeSelector: jobPlacement.?nodeSelector
-            tolerations: jobPlacement.?tolerations
-            affinity: jobPlacement.?affinity
-            priorityClassName: jobPlacement.?priorityClassName
-            imagePullSecrets: jobPlacement.?imagePullSecrets
-            restartPolicy: 'Never'
-            serviceAccountName: jobAccountOf(bucketAccount)
-            automountServiceAccountToken: false
-            enableServiceLinks: false
-            securityContext: podSecurity
-            initContainers: [
-              {
-                name: 'dump'
-                image: clientImage
-                command: jobCommand
-                args: ['dump', product.shell, scripts.backup, scripts.identify]
-                workingDir: '/backup'
-                env: [...originVariables(name, serverImage, context.resource.id), ...env]
-                resources: backupResources
-                securityContext: containerSecurity
-                volumeMounts: backupMounts
-              }
-            ]
-            containers: [
-              {
-                name: 'store'
-                image: storeImage
-                command: jobCommand
-                args: ['store']
-                workingDir: '/backup'
-                env: [
-                  { name: 'BACKUP_CLAIM', value: claim }
-                  { name: 'BACKUP_KEEP', value: string(backupKeep) }
-                  ...bucketEnv
-                  ...encryptionVariables(backupEncryption)
-                ]
-                resources: backupResources
-                securityContext: containerSecurity
-                volumeMounts: backupMounts
-              }
-            ]
-            volumes: [backupVolumeOf(claim)]
-          }
-        }
-      }
-    }
+    jobTemplate: { spec: { backoffLimit: 2, activeDeadlineSeconds: 21600, template: backupPod } }
   }
   dependsOn: [server, backupVolume]
 }

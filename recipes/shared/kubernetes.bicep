@@ -5,6 +5,9 @@ extension kubernetes with { namespace: '', kubeConfig: '' } as kubernetes
 type PodSpec = resourceInput<'core/Pod@v1'>.spec
 
 @export()
+type PodTemplate = resourceInput<'batch/Job@v1'>.spec.template
+
+@export()
 type PodSecurity = resourceInput<'core/Pod@v1'>.spec.securityContext
 
 @export()

@@ -75,6 +75,9 @@ func placementRecord(placement object) object =>
   //radial:annotation on StatefulSets of the bundled servers; by the recipe
   empty(placement) ? {} : { 'radapp.io/placement': string(placement) }
 
+@export()
+func recordedPlacement(set object?) object => json(set.?metadata.?annotations[?'radapp.io/placement'] ?? '{}')
+
 // A server that is not ready may still have its data, unless its pod has not started or could not be created.
 func hasNotStarted(set object?, firstPod object?) bool =>
   empty(firstPod) ? set.?status.?replicas == 0 : firstPod.?status.?phase == 'Pending'
@@ -83,6 +86,6 @@ func hasNotStarted(set object?, firstPod object?) bool =>
 @description('Objects to another placement for a server that has data, but no volume.')
 func moveProblem(placement object, set object?, firstPod object?) string =>
   problemIf(
-    !empty(set) && empty(set.?spec.?volumeClaimTemplates) && !hasNotStarted(set, firstPod) && placement != json(set.?metadata.?annotations[?'radapp.io/placement'] ?? '{}'),
+    !empty(set) && empty(set.?spec.?volumeClaimTemplates) && !hasNotStarted(set, firstPod) && placement != recordedPlacement(set),
     'A change of the parameter pod restarts the server, which has no volume and would lose its data: take the change back, or delete the resource and create it again.'
   )

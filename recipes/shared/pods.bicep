@@ -75,3 +75,20 @@ var memoryVariable Variable = {
   name: 'MEMORY_REQUEST'
   valueFrom: { resourceFieldRef: { resource: 'requests.memory', divisor: '1Mi' } }
 }
+
+// A container reads its start script and its probe from a ConfigMap when it starts. So a new version of the recipe
+// restarts nothing, and unlike with mounted files, no running server meets a later probe. A script must work beside
+// peers that have the last release's, and without any variable or volume that is newer than START_SCRIPT.
+
+@export()
+func startCommand(shell string) string[] => [shell, '-c', 'eval "\${START_SCRIPT:?}"']
+
+@export()
+var readyCommand = ['bash', '-c', 'eval "$READY_SCRIPT"']
+
+@export()
+@description('They are optional, because they stay when an earlier template brings back its own scripts.')
+func scriptVariables(name string) Variable[] => [
+  { name: 'START_SCRIPT', valueFrom: { configMapKeyRef: { name: '${name}-scripts', key: 'start.sh', optional: true } } }
+  { name: 'READY_SCRIPT', valueFrom: { configMapKeyRef: { name: '${name}-scripts', key: 'ready.sh', optional: true } } }
+]

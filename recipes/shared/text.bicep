@@ -28,6 +28,15 @@ func isNumberWithUnit(words string[]) bool =>
 @description('Whether a text is a quantity of Kubernetes, whose own refusal of another text names no field.')
 func isQuantity(text string) bool => isNumberWithUnit(split(trim(text), [...digits, '.', '+']))
 
+func numberBefore(unit string, text string) int? =>
+  withoutDigits(text) == unit && endsWith(text, unit) && text != unit ? int(replace(text, unit, '')) : null
+
+func timesKibi(number int?) int? => number == null ? null : number! * 1024
+
+@export()
+@description('The size of a whole number of Mi or Gi, and null for any other quantity.')
+func mebibytesOf(quantity string) int? => numberBefore('Mi', quantity) ?? timesKibi(numberBefore('Gi', quantity))
+
 var nameCharacters = 'abcdefghijklmnopqrstuvwxyz0123456789.-'
 
 @export()

@@ -3,22 +3,10 @@ metadata description = 'A Valkey server with optional read replicas.'
 // A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
 metadata radial = { product: 'valkey' }
 
+import { Jobs, backupPodOf, backupSettingsOf, bucketAccountOf, bucketProblems, encryptionProblem } from '../shared/backups.bicep'
 import {
-  backupVolumeOf
-  bucketAccountOf
-  bucketProblems
-  bucketVariables
-  doNotEvict
-  encryptionProblem
-  encryptionVariables
-  jobAccountOf
-  jobCommand
-  originVariables
-  withoutToken
-} from '../shared/backups.bicep'
-import {
+  defaultImageOf
   hasInitSql
-  hasRun
   keptContainer
   keptEnv
   keptProbe
@@ -26,6 +14,7 @@ import {
   legacyProblem
   onlyKept
   restartProblem
+  runRecord
   writerOf
 } from '../shared/earlier.bicep'
 import { generatedVersion, recordAnnotations, rotationEnv, rotationPod, rotationRefusalOf, suppliedVersion } from '../shared/passwords.bicep'
@@ -37,7 +26,9 @@ import {
   memoryVariable
   peersVariables
   podSecurityOf
+  scriptVariables
   settingsVariable
+  startCommand
   variablesOf
 } from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
@@ -50,7 +41,7 @@ extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kub
 @description('The recipe context, supplied by Radial.')
 param context object
 
-@description('Container image of the server. If empty, the official one is used.')
+@description('Container image of the server. If empty, a new server gets the official one, and keeps it.')
 param image string = ''
 
 @description('Number of servers.')
@@ -80,7 +71,7 @@ param disruptionBudget bool = true
 @description('Whether the cluster assigns the user and group ids of the pods.')
 param openShift bool = false
 
-@description('Whether an existing server gets this version\'s start scripts, which restarts it if they differ.')
+@description('Whether a server from before 0.9.0 gets the present start scripts now, which restarts it.')
 param updateScripts bool = false
 
 @description('Cron schedule of backups, in UTC. If empty, there are none.')
@@ -151,7 +142,8 @@ var scripts = {
 var productEnv = {}
 
 var officialImage = 'docker.io/valkey/valkey:9.1'
-var wantedImage = empty(image) ? officialImage : image
+var defaultImage = defaultImageOf(officialImage, image, earlierServer, earlierRecord)
+var wantedImage = empty(image) ? defaultImage : image
 var numbering = { firstMajor: 7, lastMinor: { '7': 2, '8': 1 } }
 var version = versionOf(wantedImage, numbering)
 var volumeProblem = imageProblem(wantedImage, writer, compatibility)
@@ -181,10 +173,11 @@ var settingRules Rules = {
   }
 }
 
+var chosenVersion = versionOf(image, numbering)
 var productProblems = [
   // The scripts set rdb-version-check. In an image with another name, a low tag may count its owner's builds.
   problemIf(
-    version > 0 && version < 80100 && isNamed(wantedImage, 'valkey'),
+    chosenVersion > 0 && chosenVersion < 80100 && isNamed(image, 'valkey'),
     'This recipe needs Valkey 8.1 or newer: set image to such a version.'
   )
   problemIf(
@@ -212,14 +205,13 @@ var secrets = {
 
 // ---- The server ----
 //
-// A function's result is unknown or secret as a whole if one argument is. The objects are therefore written out, so
-// that validation and previews see each field.
+// A function's result is unknown or secret as a whole if one argument is. The server's objects are therefore written
+// out, so that validation and previews see each field.
 
 var properties = context.resource.?properties ?? {}
 var namespace = context.runtime.kubernetes.namespace
 var replicated = replicas > 1
 var placement = placementOf(pod)
-var jobPlacement = jobPlacementOf(placement)
 
 var problems = [
   ...productProblems
@@ -277,11 +269,7 @@ var rolloutEnv = empty(settings) ? [] : [{ name: 'ROLLOUT_SETTINGS', value: chec
 resource peers 'core/ConfigMap@v1' = {
   metadata: { name: '${name}-peers', labels: labels }
   data: {
-    // A server that began without a distribution in its tag keeps that image, because nobody knows which one it was.
-    image: refuseOr(
-      [legacyProblem(earlierServer)],
-      empty(image) && hasRun(officialImage, earlierServer, earlierRecord) ? officialImage : wantedImage
-    )
+    image: refuseOr([legacyProblem(earlierServer)], wantedImage)
     replicas: refuseOr([volumeProblem, placementProblem], string(replicas))
     settings: refuseOr([restartProblem(rolloutEnv, earlierServer, earlierRecord)], checkedSettings)
     unprivileged: unprivileged ? 'true' : 'false'
@@ -348,25 +336,35 @@ resource podsService 'core/Service@v1' = {
   dependsOn: [peers]
 }
 
-var kept = keptContainer(earlierServer, updateScripts, settings)
+var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
+var serverResources = empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
+var ownEnv = keptEnv(env, earlierServer, earlierRecord)
+var podInputs = { image: serverImage, env: ownEnv, rolloutEnv: rolloutEnv, placement: placement, resources: serverResources }
+var kept = keptContainer(updateScripts, podInputs, earlierServer, earlierRecord)
 var peersEnv = peersVariables(name)
 var startEnv = [
+  ...scriptVariables(name)
   ...peersEnv
   ...(empty(settingRules) ? [] : [settingsVariable(name)])
   ...((product.?sizesCache ?? false) ? [memoryVariable] : [])
 ]
-var serverEnv = [...keptEnv(kept, env, earlierServer, earlierRecord), ...onlyKept(kept, 'env', startEnv), ...rolloutEnv]
+var serverEnv = [...ownEnv, ...onlyKept(kept, 'env', startEnv), ...rolloutEnv]
 var podAnnotations = empty(suppliedPassword)
   ? generatedVersion(secret.data, earlierRecord)
   : suppliedVersion(secret.data)
 var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 'volumeMounts', [{ name: 'shm' }]))
-var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
+
+resource serverScripts 'core/ConfigMap@v1' = {
+  metadata: { name: '${name}-scripts', labels: labels }
+  data: { 'start.sh': scripts.start, 'ready.sh': scripts.ready }
+  dependsOn: [peers]
+}
 
 resource server 'apps/StatefulSet@v1' = {
   metadata: {
     name: name
     labels: productLabels
-    annotations: { ...claimAnnotations(product.fixedPrimary, replicas), ...placementRecord(placement) }
+    annotations: { ...claimAnnotations(product.fixedPrimary, replicas), ...placementRecord(placement), ...runRecord(defaultImage) }
   }
   spec: {
     replicas: replicas
@@ -403,11 +401,11 @@ resource server 'apps/StatefulSet@v1' = {
           {
             name: product.name
             image: serverImage
-            command: kept.?command ?? [product.shell, '-c', scripts.start]
+            command: kept.?command ?? startCommand(product.shell)
             workingDir: '/data'
             env: serverEnv
             ports: [{ name: product.name, containerPort: product.port }]
-            resources: empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
+            resources: serverResources
             startupProbe: {
               exec: { command: ['sh', '-c', product.startedCommand] }
               periodSeconds: 1
@@ -428,6 +426,7 @@ resource server 'apps/StatefulSet@v1' = {
       }
     }
   }
+  dependsOn: [serverScripts]
 }
 
 resource record 'core/ConfigMap@v1' = {
@@ -467,98 +466,37 @@ resource backupVolume 'core/PersistentVolumeClaim@v1' = if (hasOwnClaim) {
   dependsOn: [peers]
 }
 
-// radial backup builds its Jobs from this ConfigMap and the StatefulSet. Its backup Job equals that of the CronJob.
+var jobs Jobs = {
+  name: name
+  resourceId: context.resource.id
+  serverImage: serverImage
+  clientImage: clientImage
+  shell: product.shell
+  scripts: scripts
+  env: env
+  security: podSecurity
+  placement: jobPlacementOf(placement)
+  claim: claim
+  bucket: { url: backupBucket, secretName: backupSecret, account: bucketAccount, encryption: backupEncryption, image: backupImage }
+}
+
+// Scheduled and manual backups both run in this pod.
+var backupPod = backupPodOf(jobs, backupKeep, backupDisk)
+
 resource backupSettings 'core/ConfigMap@v1' = {
   metadata: { name: backupName, labels: productLabels }
-  data: {
-    server: name
-    image: clientImage
-    shell: product.shell
-    'backup.sh': scripts.backup
-    'identify.sh': scripts.identify
-    'restore.sh': scripts.restore
-    keep: string(backupKeep)
-    claim: claim
-    disk: backupDisk
-    bucket: backupBucket
-    bucketSecret: backupSecret
-    bucketServiceAccount: bucketAccount
-    bucketEncryption: any(empty(backupEncryption) ? null : backupEncryption)
-    bucketImage: backupImage
-    placement: any(empty(jobPlacement) ? null : string(jobPlacement))
-  }
+  data: { ...backupSettingsOf(jobs, backupKeep, backupDisk), backupPod: string(backupPod) }
   dependsOn: [server, backupVolume]
 }
 
-var bucketEnv = hasBucket ? bucketVariables(backupBucket, backupSecret, bucketAccount) : []
-var storeImage = hasBucket ? backupImage : clientImage
-var backupResources = {
-  requests: { cpu: '50m', memory: '64Mi', ...(empty(claim) ? { 'ephemeral-storage': backupDisk } : {}) }
-}
-var backupMounts = [{ name: 'backup', mountPath: '/backup', subPath: name }] // The subPath hides all other data in the claim.
-
+// A Job has a deadline, because a backup that hangs must not block all later ones.
 resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
   metadata: { name: backupName, labels: labels }
   spec: {
     schedule: backupSchedule
     timeZone: 'Etc/UTC'
     concurrencyPolicy: 'Forbid'
-    jobTemplate: {
-      spec: {
-        backoffLimit: 2
-        activeDeadlineSeconds: 21600 // A backup that hangs must not block all later ones.
-        template: {
-          metadata: {
-            labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
-            annotations: { ...(jobPlacement.?annotations ?? {}), ...doNotEvict, ...withoutToken(bucketAccount, 'dump') }
-          }
-          spec: {
-            nodeSelector: jobPlacement.?nodeSelector
-            tolerations: jobPlacement.?tolerations
-            affinity: jobPlacement.?affinity
-            priorityClassName: jobPlacement.?priorityClassName
-            imagePullSecrets: jobPlacement.?imagePullSecrets
-            restartPolicy: 'Never'
-            serviceAccountName: jobAccountOf(bucketAccount)
-            automountServiceAccountToken: false
-            enableServiceLinks: false
-            securityContext: podSecurity
-            initContainers: [
-              {
-                name: 'dump'
-                image: clientImage
-                command: jobCommand
-                args: ['dump', product.shell, scripts.backup, scripts.identify]
-                workingDir: '/backup'
-                env: [...originVariables(name, serverImage, context.resource.id), ...env]
-                resources: backupResources
-                securityContext: containerSecurity
-                volumeMounts: backupMounts
-              }
-            ]
-            containers: [
-              {
-                name: 'store'
-                image: storeImage
-                command: jobCommand
-                args: ['store']
-                workingDir: '/backup'
-                env: [
-                  { name: 'BACKUP_CLAIM', value: claim }
-                  { name: 'BACKUP_KEEP', value: string(backupKeep) }
-                  ...bucketEnv
-                  ...encryptionVariables(backupEncryption)
-                ]
-                resources: backupResources
-                securityContext: containerSecurity
-                volumeMounts: backupMounts
-              }
-            ]
-            volumes: [backupVolumeOf(claim)]
-          }
-        }
-      }
-    }
+    jobTemplate: { spec: { backoffLimit: 2, activeDeadlineSeconds: 21600, template: backupPod } }
   }
   dependsOn: [server, backupVolume]
 }
@@ -575,7 +513,7 @@ resource connection 'core/Secret@v1' = if (hasConnection) {
 }
 
 output recipeWarning string = keptWarning(
-  hasInitSql(env) && keptEnv(kept, env, earlierServer, earlierRecord) != env,
+  hasInitSql(env) && ownEnv != env,
   replicated && empty(onlyKept(kept, 'env', peersEnv))
 )
 

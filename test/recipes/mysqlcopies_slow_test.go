@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/testenv/podtest"
@@ -87,8 +88,9 @@ func (s shop) rebuildPrimary(edits ...string) string {
 	s.c.DeleteClaim("data-" + name)
 
 	template := s.c.TemplateOf(name)
-	script := &template.Spec.Containers[0].Command[2]
-	*script = strings.NewReplacer(edits...).Replace(*script)
+	var scripts corev1.ConfigMap
+	s.c.Get("ConfigMap", s.Name()+"-scripts", &scripts)
+	template.Spec.Containers[0].Command[2] = strings.NewReplacer(edits...).Replace(scripts.Data["start.sh"])
 	pod := s.c.StartPod(name, template)
 	pod.WaitReady()
 	if pod.Restarts() > 0 {

@@ -4,10 +4,15 @@ package recipes_test
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	appsv1apply "k8s.io/client-go/applyconfigurations/apps/v1"
+	corev1apply "k8s.io/client-go/applyconfigurations/core/v1"
 
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/testenv/podtest"
@@ -62,11 +67,11 @@ func TestANewDigestDestroysAndRestartsNothingOfAReleasedServer(t *testing.T) {
 	f.path = current
 	preview, err := f.engine.Preview(f.Context(), f.request(in))
 	f.must(err)
-	if len(preview.Changes) != len(f.inventory) || preview.Result == nil {
-		t.Errorf("got the preview %+v, want a change for each object, and the result", preview)
+	if len(preview.Changes) != len(f.inventory)+1 || preview.Result == nil {
+		t.Errorf("got the preview %+v, want a change for each object and for the scripts, and the result", preview)
 	}
 	for _, c := range preview.Changes {
-		if c.Action != change.None && (c.Action != change.Update || strings.Contains(c.Detail, "restart")) {
+		if c.Address != "serverScripts" && c.Action != change.None && (c.Action != change.Update || strings.Contains(c.Detail, "restart")) {
 			t.Errorf("%s: got %s %s, want at most an update without a restart", c.ID, c.Action, c.Detail)
 		}
 	}
@@ -77,7 +82,7 @@ func TestANewDigestDestroysAndRestartsNothingOfAReleasedServer(t *testing.T) {
 		t.Errorf("the server has another password or another spec:\n%s", diff)
 	}
 	for name, now := range f.objectVersions() {
-		if earlier := objects[name]; earlier == nil || earlier[0] != now[0] {
+		if earlier := objects[name]; !strings.HasSuffix(name, "-scripts") && (earlier == nil || earlier[0] != now[0]) {
 			t.Errorf("%s is a new object", name)
 		}
 	}
@@ -125,4 +130,45 @@ func TestALaterInitSQLRestartsNothingAndWarns(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnEarlierTemplateRestartsNoConvertedServer(t *testing.T) {
+	t.Parallel()
+	withTemplate(t, "redis", typeOf("redis"), func(f *fixture) {
+		current, released := f.path, filepath.Join(releasedtest.Recipe(f.T, "0.8.0", "redis"), recipes.TemplateFile)
+		before := f.deployServer("redis", input{}).set
+		sets := f.client.AppsV1().StatefulSets(f.namespace)
+		mustKeepItsPods := func(after string) {
+			live, err := sets.Get(f.Context(), before.Name, metav1.GetOptions{})
+			f.must(err)
+			if diff := cmp.Diff(before.Spec.Template, live.Spec.Template); diff != "" {
+				f.Errorf("the pods restart after %s:\n%s", after, diff)
+			}
+			f.get("ConfigMap", before.Name+"-scripts", &corev1.ConfigMap{})
+		}
+
+		f.path = released
+		f.mustRefuse(input{}, "set updateScripts")
+		mustKeepItsPods("a refused run")
+
+		// The server of 0.8.0 has no such refusal, and applies the StatefulSet without the variables.
+		live, err := sets.Get(f.Context(), before.Name, metav1.GetOptions{})
+		f.must(err)
+		applied, err := appsv1apply.ExtractStatefulSet(live, "radial")
+		f.must(err)
+		server := &applied.Spec.Template.Spec.Containers[0]
+		server.Env = slices.DeleteFunc(server.Env, func(v corev1apply.EnvVarApplyConfiguration) bool {
+			return strings.HasSuffix(*v.Name, "_SCRIPT")
+		})
+		_, err = sets.Apply(f.Context(), applied, metav1.ApplyOptions{FieldManager: "radial"})
+		f.must(err)
+		mustKeepItsPods("an apply of 0.8.0")
+
+		asked := f.deployServer("redis", input{Parameters: map[string]any{"updateScripts": true}}).set
+		if command := asked.Spec.Template.Spec.Containers[0].Command; !strings.Contains(command[2], "# Starts Redis.") {
+			f.Errorf("got the command %.80q, want the earlier script", command)
+		}
+		f.path = current
+		f.deployServer("redis", input{})
+	})
 }

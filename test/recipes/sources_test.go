@@ -94,17 +94,17 @@ func entryFiles(t *testing.T) (all []entryFile) {
 func (f entryFile) declarations() map[string]string {
 	all := map[string]string{}
 	for _, match := range declaration.FindAllStringSubmatch(f.repeated, -1) {
-		all[match[1]] = strings.NewReplacer("  dependsOn: [peers]\n", "", "  dependsOn: [secret]\n", "").Replace(match[0])
+		all[match[1]] = strings.NewReplacer("  dependsOn: [peers]\n", "", "[secret, serverScripts]", "[serverScripts]").Replace(match[0])
 	}
 	return all
 }
 
 // Imports cannot carry parameters or resources, so each entry file repeats them.
 func TestTheRepeatedPartsOfTheServersAreEqual(t *testing.T) {
-	withPeers := strings.Fields(`earlierRecord writer checkedSettings rolloutEnv peers serverImage clientImage rotationRefusal rotation
-		peersEnv startEnv record recipeWarning problems kept serverEnv podAnnotations`)
-	withVerification := strings.Fields(`backupVerifySchedule backupVerifyDisk backupVerifyMemory unprivilegedOwner verifyLimits
-		verifyResources workMount fetchMount verify backupProblems backupSettings`)
+	withPeers := strings.Fields(`writer checkedSettings rolloutEnv peers serverImage clientImage rotationRefusal rotation
+		peersEnv startEnv ownEnv podInputs record recipeWarning problems kept serverEnv podAnnotations`)
+	withVerification := strings.Fields(`backupVerifySchedule backupVerifyDisk backupVerifyMemory unprivilegedOwner verifyPod
+		verify backupProblems backupSettings`)
 
 	files := entryFiles(t)
 	for i, a := range files {

@@ -63,6 +63,10 @@ func upgradeFromLastRelease(c *company) {
 	c.run("kubectl -n radial-system rollout status deployment/radial-workers --timeout=5m")
 	c.checkServer("dev")
 
+	wait.Until(c, "the team's database has this version's recipe", func() bool {
+		return strings.Contains(c.run("kubectl -n billing get configmaps -o name"), "-scripts")
+	})
+	c.expect("radial recipe rollout status default -e production --resource-type Radius.Data/postgreSqlDatabases", "Succeeded")
 	if after := c.run(teamPods); after != pods {
 		c.Errorf("the upgrade has changed the team's pods from %s to %s", pods, after)
 	}
@@ -87,8 +91,13 @@ func returnByTheBackup(c *company) {
 
 	c.expect("radial store diff -o json", `"paused": true`, "newer")
 	c.checkClients()
+	const serverPods = "kubectl -n billing get pods -l app.kubernetes.io/name=postgresql -o jsonpath='{.items[*].metadata.uid}'"
+	pods := c.run(serverPods)
 	c.run("radial store resume --force")
 	c.checkServer("old")
 	c.run("radial wait recipe/newer -n billing && radial wait recipe/slow -n billing")
 	c.expect("radial resource list -e production", "newer")
+	if after := c.run(serverPods); after != pods {
+		c.Errorf("the earlier recipes have changed the databases' pods from %s to %s", pods, after)
+	}
 }

@@ -54,6 +54,8 @@ func (s Server) WithLogin(login dbclient.Login, image string) Server {
 	}
 
 	s.settings = maps.Clone(s.settings)
+	delete(s.settings, backupPodKey)
+	delete(s.settings, verifyPodKey)
 	maps.Copy(s.settings, map[string]string{
 		"image": s.container.Image, "shell": "sh", "backup.sh": runClient + "save", "restore.sh": runClient + "restore",
 		"identify.sh": runClient + "lineage",

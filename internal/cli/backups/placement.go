@@ -45,8 +45,8 @@ func (p *Placement) Apply(pod corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	return pod
 }
 
-func merged(inherited, own map[string]string) map[string]string {
-	all := map[string]string{}
+func merged[M ~map[K]V, K comparable, V any](inherited, own M) M {
+	all := M{}
 	maps.Copy(all, inherited)
 	maps.Copy(all, own)
 	return all

@@ -99,6 +99,9 @@ func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) 
 	if len(pod.Containers) > 0 {
 		named := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == s.product })
 		s.container = pod.Containers[max(0, named)]
+		s.container.Env = slices.DeleteFunc(slices.Clone(s.container.Env), func(v corev1.EnvVar) bool {
+			return v.Name == product.StartVariable || v.Name == product.ReadyVariable
+		})
 	}
 	return s
 }
@@ -167,26 +170,47 @@ func (s Server) OnlyIfEmpty() Server {
 
 // BackupPod returns the pod that writes a manual backup. It deletes only older manual backups, and only from the recipe's own location.
 func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
-	data, server := s.settings, s.container
-	keep := "0"
+	pod, published := s.publishedPod(backupPodKey, dumpStep, storeStep)
+	if !published {
+		pod = s.plainBackupPod()
+	}
+	dump, store := containerOf(&pod, dumpStep), containerOf(&pod, storeStep)
+	dump.Env = append([]corev1.EnvVar{variable("BACKUP_MANUAL", "true")}, dump.Env...)
+	if published && to == s.Location(Location{}) && to.IsSet() {
+		return pod
+	}
+
+	keep, encryption := "0", ""
 	if s.isOwn(to) {
-		keep = data["keep"]
+		keep, encryption = s.settings["keep"], s.settings["bucketEncryption"]
 	}
-	dump := step("dump", data["image"], data["shell"], data["backup.sh"], s.script("identify.sh"))
-	described := []corev1.EnvVar{s.ancestryEnv(), variable("BACKUP_IMAGE", server.Image), variable("BACKUP_RESOURCE", s.Resource.String())}
-	dump.Env = slices.Concat([]corev1.EnvVar{variable("BACKUP_MANUAL", "true")}, s.originEnv(), described, server.Env)
-	store := step("store", to.Image)
-	store.Env = append([]corev1.EnvVar{variable("BACKUP_CLAIM", to.Claim), variable("BACKUP_KEEP", keep)}, to.bucketEnv()...)
-	if encryption := data["bucketEncryption"]; encryption != "" && s.isOwn(to) {
-		store.Env = append(store.Env, variable("BUCKET_ENCRYPTION", encryption))
+	env := append([]corev1.EnvVar{variable("BACKUP_CLAIM", to.Claim), variable("BACKUP_KEEP", keep)}, to.bucketEnv()...)
+	if encryption != "" {
+		env = append(env, variable("BUCKET_ENCRYPTION", encryption))
 	}
-	dump.VolumeMounts = []corev1.VolumeMount{{Name: "backup", MountPath: "/backup", SubPath: s.Name()}}
-	store.VolumeMounts = dump.VolumeMounts
+	setLocation(store, to.Image, env)
+	setVolume(&pod, volume(backupVolume, to.Claim))
+
 	if to.Claim == "" {
-		requestDisk(s.disk(), &dump, &store)
+		requestDisk(s.disk(), dump, store)
+	} else {
+		delete(dump.Resources.Requests, corev1.ResourceEphemeralStorage)
+		delete(store.Resources.Requests, corev1.ResourceEphemeralStorage)
 	}
-	volumes := append([]corev1.Volume{volume("backup", to.Claim)}, s.mountLogin(&dump)...)
-	return to.signedIn(s.pod(dump, store, volumes...), dump.Name)
+	return to.signedIn(pod, dumpStep)
+}
+
+// plainBackupPod returns the pod of a server whose recipe publishes none, without the location of its backups.
+func (s Server) plainBackupPod() corev1.PodTemplateSpec {
+	data, server := s.settings, s.container
+	dump := step(dumpStep, data["image"], data["shell"], data["backup.sh"], s.script("identify.sh"))
+	described := []corev1.EnvVar{s.ancestryEnv(), variable("BACKUP_IMAGE", server.Image), variable("BACKUP_RESOURCE", s.Resource.String())}
+	dump.Env = slices.Concat(s.originEnv(), described, server.Env)
+	dump.VolumeMounts = []corev1.VolumeMount{{Name: backupVolume, MountPath: "/backup", SubPath: s.Name()}}
+	store := step(storeStep, "")
+	store.VolumeMounts = dump.VolumeMounts
+	volumes := append([]corev1.Volume{volume(backupVolume, "")}, s.mountLogin(&dump)...)
+	return s.pod(dump, store, volumes...)
 }
 
 // RestorePod returns the pod that restores a backup into the server. The backup is verified before the server is touched.
@@ -283,13 +307,13 @@ func defaultSecurity() *corev1.PodSecurityContext {
 // reader lets a container read the backups of a server, or all backups, and returns the volume that it needs.
 func (l Location) reader(c corev1.Container, server string) (corev1.Container, corev1.Volume) {
 	if l.Bucket != "" {
-		c.Env, c.VolumeMounts = l.bucketEnv(), []corev1.VolumeMount{{Name: "backup", MountPath: "/backup"}}
-		return c, volume("backup", "")
+		c.Env, c.VolumeMounts = l.bucketEnv(), []corev1.VolumeMount{{Name: backupVolume, MountPath: "/backup"}}
+		return c, volume(backupVolume, "")
 	}
 	c.VolumeMounts = []corev1.VolumeMount{
-		{Name: "backup", MountPath: strings.TrimSuffix("/backup/"+server, "/"), SubPath: server, ReadOnly: true},
+		{Name: backupVolume, MountPath: strings.TrimSuffix("/backup/"+server, "/"), SubPath: server, ReadOnly: true},
 	}
-	return c, volume("backup", l.Claim)
+	return c, volume(backupVolume, l.Claim)
 }
 
 func (l Location) bucketEnv() []corev1.EnvVar {
@@ -311,11 +335,16 @@ func (l Location) bucketEnv() []corev1.EnvVar {
 	}
 }
 
+const skipContainers = "eks.amazonaws.com/skip-containers"
+
 // signedIn returns a pod that runs as the location's ServiceAccount. The container withoutToken, if one is named, does not get its token.
 func (l Location) signedIn(pod corev1.PodTemplateSpec, withoutToken string) corev1.PodTemplateSpec {
 	pod.Spec.ServiceAccountName = cmp.Or(l.ServiceAccount, "default")
 	if l.ServiceAccount != "" && withoutToken != "" {
-		pod.Annotations["eks.amazonaws.com/skip-containers"] = withoutToken
+		skipped := pod.Annotations[skipContainers] // A recipe may have listed further containers.
+		if !slices.Contains(strings.Split(skipped, ","), withoutToken) {
+			metav1.SetMetaDataAnnotation(&pod.ObjectMeta, skipContainers, strings.TrimPrefix(skipped+","+withoutToken, ","))
+		}
 	}
 	return pod
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -91,22 +90,38 @@ func (s Server) VerifyPod(from Location, b Backup, room Room) (corev1.PodTemplat
 		return corev1.PodTemplateSpec{}, fmt.Errorf("%w: the backup alone has %s, and the limit is %s", errNoRoom, ui.FormatSize(b.Bytes), disk)
 	}
 
+	pod, published := s.publishedPod(verifyPodKey, fetchStep, verifyStep)
+	if !published {
+		pod = s.plainVerifyPod(client)
+	}
+	fetch, verify := containerOf(&pod, fetchStep), containerOf(&pod, verifyStep)
+	chosen, volumes := from.fetcher(b)
+	setLocation(fetch, chosen.Image, chosen.Env)
+	fetch.Args = chosen.Args
+	isReplaced := func(m corev1.VolumeMount) bool { return m.Name == backupVolume || m.Name == workMount.Name }
+	fetch.VolumeMounts = append(slices.DeleteFunc(fetch.VolumeMounts, isReplaced), chosen.VolumeMounts...)
+	setVolume(&pod, volumes[0])
+
+	for _, c := range []*corev1.Container{fetch, verify} {
+		c.Resources.Requests, c.Resources.Limits = merged(c.Resources.Requests, limits), merged(c.Resources.Limits, limits)
+	}
+	return from.signedIn(pod, verifyStep), nil
+}
+
+// plainVerifyPod returns the pod of a server whose recipe publishes none, without a backup and without limits.
+func (s Server) plainVerifyPod(client *dbclient.Product) corev1.PodTemplateSpec {
 	restore := s.settings["restore.sh"]
 	if s.Login != nil {
 		restore = "HOST=${MYSQL_UNIX_PORT:-$HOST} TLS=disable CA= URI=\nset -- restore\n" + client.Script()
 		restore = strings.ReplaceAll(restore, "$", "$$") // Kubernetes expands the arguments of a container.
 	}
-	fetch, volumes := from.fetcher(b)
-	verify := step("verify", s.settings["image"])
-	verify.Command, verify.Args = []string{"bash", "-c", s.script("verify.sh"), "verify"}, []string{restore}
+	verify := step(verifyStep, s.settings["image"])
+	verify.Command, verify.Args = []string{"bash", "-c", s.script("verify.sh"), verifyStep}, []string{restore}
 	verify.WorkingDir, verify.VolumeMounts = fetchedDir, []corev1.VolumeMount{workMount}
-	verify.Resources.Limits = limits
-	maps.Copy(verify.Resources.Requests, limits)
-	fetch.Resources = verify.Resources
 
-	pod := s.pod(fetch, verify, volumes...)
+	pod := s.pod(step(fetchStep, ""), verify, volume(backupVolume, ""), volume(workMount.Name, ""))
 	pod.Labels, pod.Annotations = map[string]string{"app.kubernetes.io/instance": product.Verify.NameFor(s.name)}, doNotEvict()
-	return from.signedIn(pod, verify.Name), nil
+	return pod
 }
 
 // Verify proves that a backup can be restored. If it is the server's latest, the result becomes a part of the resource's state.

@@ -32,7 +32,7 @@ func describeEarlierReplicas(ctx context.Context, kube kubernetes.Interface, set
 			continue
 		}
 		isEarlier, first := func(time.Time) bool { return true }, "after updateScripts, "
-		if strings.Contains(scripts, fix.Marker) {
+		if hasFix(scripts, fix) {
 			since, err := fixedSince(ctx, kube, set, fix)
 			if err != nil {
 				return nil, err
@@ -66,7 +66,7 @@ func fixedSince(ctx context.Context, kube kubernetes.Interface, set *appsv1.Stat
 	var since time.Time
 	slices.SortFunc(list.Items, func(a, b appsv1.ControllerRevision) int { return cmp.Compare(b.Revision, a.Revision) })
 	for _, revision := range list.Items {
-		if !strings.Contains(string(revision.Data.Raw), fix.Marker) {
+		if !hasFix(string(revision.Data.Raw), fix) {
 			return since, nil
 		}
 		since = revision.CreationTimestamp.Time

@@ -1,9 +1,11 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -16,10 +18,13 @@ import (
 	"github.com/radial-project/radial/internal/product"
 )
 
-const scriptsGuide = "docs/reference/data-services.md#start-scripts"
+const (
+	scriptsGuide  = "docs/reference/data-services.md#start-scripts"
+	versionsGuide = "docs/reference/data-services.md#new-versions-of-a-recipe"
+)
 
-// noteOutdatedScripts names each bundled server whose scripts lack a fix. These are notes, because only the owner of a server knows when a
-// restart suits.
+// noteOutdatedScripts names each bundled server whose scripts or whose recipe lack a fix. These are notes, because only the owner of a
+// server knows when a restart suits.
 func (e *examination) noteOutdatedScripts(ctx context.Context) error {
 	bundled := func(ctx context.Context, o metav1.ListOptions) (*appsv1.StatefulSetList, error) {
 		o.LabelSelector = "app.kubernetes.io/managed-by=radial"
@@ -27,7 +32,7 @@ func (e *examination) noteOutdatedScripts(ctx context.Context) error {
 	}
 	return eachItem(ctx, bundled, func(o runtime.Object) error {
 		set := o.(*appsv1.StatefulSet)
-		if text := describeOutdatedScripts(set); text != "" {
+		if text := cmp.Or(describeOutdatedScripts(set), describeOutdatedRecipe(set)); text != "" {
 			e.note(text)
 		}
 		notes, err := describeEarlierReplicas(ctx, e.kube, set)
@@ -49,7 +54,7 @@ func describeOutdatedScripts(set *appsv1.StatefulSet) string {
 	var faults []string
 	for _, fix := range p.ScriptFixes {
 		applies := !fix.OnlyReplicated || ptr.Deref(set.Spec.Replicas, 1) > 1
-		if applies && !strings.Contains(scripts, fix.Marker) {
+		if applies && !hasFix(scripts, fix) {
 			faults = append(faults, fix.Fault)
 		}
 	}
@@ -65,6 +70,22 @@ func describeOutdatedScripts(set *appsv1.StatefulSet) string {
 		describeServer(set), strings.Join(faults, ", and "), effect, scriptsGuide)
 }
 
+// hasFix reports whether the text of a pod has a fix. All scripts that come from a ConfigMap are later than the fixes.
+func hasFix(pod string, fix product.ScriptFix) bool {
+	return strings.Contains(pod, fix.Marker) || strings.Contains(pod, product.StartVariable)
+}
+
+// describeOutdatedRecipe returns the note for a bundled server whose last run has lacked a mend, and otherwise "".
+func describeOutdatedRecipe(set *appsv1.StatefulSet) string {
+	p := product.Named(product.OfLabels(set.Labels))
+	revision, _ := strconv.Atoi(set.Annotations[product.AnnotationRevision]) // Recipes from before 0.9.0 have none.
+	if p.Name == "" || revision >= product.RecipeRevision {
+		return ""
+	}
+	return fmt.Sprintf("%s has last run an earlier version or copy of builtin:%s, which lacks mends: roll out this version's, "+
+		"or merge it into the copy (%s)", describeServer(set), p.Name, versionsGuide)
+}
+
 func describeServer(set *appsv1.StatefulSet) string {
 	server := "StatefulSet " + set.Namespace + "/" + set.Name
 	if owner, err := core.ParseID(set.Annotations[radapp.AnnotationOwner]); err == nil {
@@ -75,7 +96,9 @@ func describeServer(set *appsv1.StatefulSet) string {
 
 // bundledScripts returns the start script and the readiness probe of a server, or "" if they do not come from the product's recipe.
 func bundledScripts(set *appsv1.StatefulSet, p product.Product) string {
-	isStartScript := func(arg string) bool { return p.StartComment != "" && strings.Contains(arg, p.StartComment) }
+	isStartScript := func(arg string) bool {
+		return p.StartComment != "" && (arg == product.StartCommand || strings.Contains(arg, p.StartComment))
+	}
 	for _, c := range set.Spec.Template.Spec.Containers {
 		if !slices.ContainsFunc(c.Command, isStartScript) {
 			continue

@@ -52,7 +52,7 @@ func Registrations(env *arm.Resource) []Registered {
 func connectionSecrets(recipeSet *arm.Resource, resourceType, name string) *bool {
 	status, _ := recipeSet.Properties["status"].(map[string]any)
 	keys, _ := status[recipe.FieldConnectionSecrets].([]any)
-	if asks := slices.Contains(keys, any(recipe.AskerKey(resourceType, name))); asks {
+	if asks := slices.Contains(keys, any(recipe.RegistrationKey(resourceType, name))); asks {
 		return &asks
 	}
 	return nil

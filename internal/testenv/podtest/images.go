@@ -154,11 +154,14 @@ var images = map[string]image{
 	"versitygw:v1.8.0": {installed: []string{"versitygw"}, programs: map[string]string{"/usr/local/bin": "."}, tools: alpine, busyBox: true},
 }
 
+// standIns names the image that takes the place of one whose programs no package has.
+var standIns = map[string]string{"rabbitmq:4.4": "rabbitmq:4.2"}
+
 // findImage returns an image with absolute paths, and skips the test if it is not installed.
 func findImage(t testing.TB, name string) image {
 	t.Helper()
 	withoutDistribution, _, _ := strings.Cut(path.Base(name), "-")
-	found, ok := images[withoutDistribution]
+	found, ok := images[cmp.Or(standIns[withoutDistribution], withoutDistribution)]
 	if !ok {
 		t.Fatalf("podtest has no programs for the image %s", name)
 	}

@@ -57,6 +57,9 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 	if r.NoWait {
 		timeout = 0
 	}
+	if err := a.checkScripts(); err != nil {
+		return extension.State{}, err
+	}
 	if err := t.checkOperator(ctx, a); err != nil {
 		return extension.State{}, err
 	}
@@ -89,7 +92,10 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 	s.Ref.Applied = a.fingerprintsOf(ctx, w)
 
 	var ready *unstructured.Unstructured
-	if err = t.settleClaims(ctx, a, w.object); err == nil {
+	if err = t.shareScripts(ctx, a, w.object); err == nil {
+		err = t.settleClaims(ctx, a, w.object)
+	}
+	if err == nil {
 		ready, err = t.waitReady(ctx, a, w.object, timeout)
 	}
 	if err == nil {

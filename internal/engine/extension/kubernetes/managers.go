@@ -65,7 +65,7 @@ func (m manager) fields() *fieldpath.Set {
 
 // isRadial reports whether the manager is one of Radial's programs.
 func (m manager) isRadial() bool {
-	return slices.Contains([]string{fieldManager, proxyManager, "radial-controller", "radial-operator"}, m.name)
+	return slices.Contains([]string{fieldManager, proxyManager, scriptsManager, "radial-controller", "radial-operator"}, m.name)
 }
 
 // isOutsider reports whether the manager is neither Radial nor a part of Kubernetes that completes every object.

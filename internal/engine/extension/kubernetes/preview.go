@@ -83,6 +83,9 @@ func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.S
 		if _, err := t.requireDeclared(ctx, a, r); err != nil {
 			return extension.State{}, err
 		}
+		if err := a.checkScripts(); err != nil {
+			return extension.State{}, err
+		}
 		if err := t.checkOperator(ctx, a); err != nil {
 			return extension.State{}, err
 		}
