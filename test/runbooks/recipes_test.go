@@ -94,7 +94,7 @@ func findABrokenRestore(c *company) {
 		echo '{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "retained"}, "reclaimPolicy": "Retain",
 			"provisioner": "devcluster.radapp.io/local", "volumeBindingMode": "WaitForFirstConsumer"}' | kubectl create -f -`)
 	c.expectFailure(makeTest+"PRODUCTS=redis SETTINGS=$PWD/broken.yaml",
-		`(?s)redis-restored lacks the data.*\nredis +ok +ok +ok +n/a +FAILED +- +- `)
+		`(?s)redis-restored lacks the data.*\nredis +ok +ok +ok +n/a +FAILED +- +- +- `)
 }
 
 // passEveryProduct leaves out Neo4j, of which no image can be built.
@@ -102,14 +102,14 @@ func passEveryProduct(c *company) {
 	podtest.PushImage(c, c.hub, "mysql:8.4")
 	podtest.PushImage(c, c.hub, "mongo:7.0", "library/mongo:7.0-jammy")
 	podtest.PushImage(c, c.hub, "valkey:9.1", "valkey/valkey:9.1")
-	podtest.PushImage(c, c.hub, "rabbitmq:4.2")
+	podtest.PushImage(c, c.hub, "rabbitmq:4.4")
 	podtest.PushImage(c, c.hub, "versitygw:v1.8.0", "versity/versitygw:v1.8.0")
 	podtest.PushImage(c, c.hub, "rclone:1.73", "rclone/rclone:1.73")
 
 	const products = "postgresql,mysql,mongodb,redis,valkey,rabbitmq,objectstorage"
 	table := c.run(makeTest + "PRODUCTS=" + products)
 	for name := range strings.SplitSeq(products, ",") {
-		if !regexp.MustCompile(`\n` + name + `( +(ok|n/a)){7} +docker\.io/\S+@sha256:[0-9a-f]{64}\n`).MatchString(table) {
+		if !regexp.MustCompile(`\n` + name + `( +(ok|n/a)){8} +docker\.io/\S+@sha256:[0-9a-f]{64}\n`).MatchString(table) {
 			c.Errorf("the table lacks a row in which %s has passed", name)
 		}
 	}

@@ -18,7 +18,10 @@ type server struct {
 	// write stores $MARKER, and read prints it. They run in the image of the product's backups, with the variables of its server in
 	// upper case, and the connection data of its Recipe in lower case. Either may be repeated.
 	write, read string
-	rotates     bool
+	// fill stores values that a copy may change, and checksum prints "checksums:" and then those of the server $host. They are
+	// set for the products with a fixed primary, whose replicas can be added one at a time.
+	fill, checksum string
+	rotates        bool
 	// needsLogin means that the user supplies a Secret with the login.
 	needsLogin bool
 	settings
@@ -42,11 +45,26 @@ const (
 
 	insert = `"CREATE TABLE IF NOT EXISTS markers (marker text); INSERT INTO markers VALUES ('$MARKER')"`
 	query  = `'SELECT marker FROM markers'`
+
+	numbers = `CREATE TABLE IF NOT EXISTS numbers (n float4); INSERT INTO numbers VALUES (1234567), (99999.99), (-122.419418)`
+	// Only InnoDB's tables are cloned.
+	otherEngine = `CREATE TABLE IF NOT EXISTS plain (n float) ENGINE=MyISAM; INSERT INTO plain VALUES (7654321)`
+	dumpKeys    = `EVAL_RO "return redis.sha1hex(redis.call('DUMP', 'numbers') .. redis.call('GET', 'marker'))" 0)`
+	sums        = ` && echo "checksums: $sums"`
 )
 
 var servers = []server{
-	{name: "postgresql", resourceType: "Radius.Data/postgreSqlDatabases", rotates: true, write: psql + insert, read: psql + query},
-	{name: "mysql", resourceType: "Radius.Data/mySqlDatabases", rotates: true, write: mysql + insert, read: mysql + query},
+	{
+		name: "postgresql", resourceType: "Radius.Data/postgreSqlDatabases", rotates: true, write: psql + insert, read: psql + query,
+		fill: psql + `"` + numbers + `"`,
+		checksum: `sums=$(PGPASSWORD=$password psql -h "$host" -U "$username" "$database" -XqAtc ` +
+			`"SELECT md5(string_agg(n::text, ',' ORDER BY n)), (SELECT max(marker) FROM markers) FROM numbers")` + sums,
+	},
+	{
+		name: "mysql", resourceType: "Radius.Data/mySqlDatabases", rotates: true, write: mysql + insert, read: mysql + query,
+		fill:     mysql + `"` + numbers + `; ` + otherEngine + `"`,
+		checksum: `sums=$(` + mysql + `'CHECKSUM TABLE markers, numbers, plain')` + sums,
+	},
 	{
 		name: "mongodb", resourceType: "Radius.Data/mongoDatabases", rotates: true,
 		write: mongosh + `'db.markers.insertOne({marker: process.env.MARKER})'`, read: mongosh + `'db.markers.findOne()'`,
@@ -54,10 +72,14 @@ var servers = []server{
 	{
 		name: "redis", resourceType: "Radius.Data/redisCaches", rotates: true,
 		write: `redis-cli -e --no-auth-warning -u "$url" SET marker "$MARKER"`, read: `redis-cli -e --no-auth-warning -u "$url" GET marker`,
+		fill:     `redis-cli -e --no-auth-warning -u "$url" ZADD numbers 99999.99 a`,
+		checksum: `sums=$(REDISCLI_AUTH=$password redis-cli -e -h "$host" ` + dumpKeys + sums,
 	},
 	{
 		name: "valkey", resourceType: "Radius.Data/redisCaches", rotates: true,
 		write: `valkey-cli -e --no-auth-warning -u "$url" SET marker "$MARKER"`, read: `valkey-cli -e --no-auth-warning -u "$url" GET marker`,
+		fill:     `valkey-cli -e --no-auth-warning -u "$url" ZADD numbers 99999.99 a`,
+		checksum: `sums=$(REDISCLI_AUTH=$password valkey-cli -e -h "$host" ` + dumpKeys + sums,
 	},
 	// A backup of RabbitMQ has only definitions, and its image has no client for messages.
 	{

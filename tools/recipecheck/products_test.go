@@ -71,10 +71,10 @@ func TestTheTableShowsHowFarEachProductCame(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	const want = `PRODUCT  START  WRITE  BACKUP  VERIFY  RESTORE  ROTATE  RESTART  IMAGE
-redis    ok     ok     ok      n/a     FAILED   -       -        rclone:1@sha256:2
-                                                                 redis:7@sha256:1
-neo4j    ok     -      -       -       -        -       -        neo4j:5@sha256:3
+	const want = `PRODUCT  START  WRITE  BACKUP  VERIFY  RESTORE  ROTATE  RESTART  REPLICA  IMAGE
+redis    ok     ok     ok      n/a     FAILED   -       -        -        rclone:1@sha256:2
+                                                                          redis:7@sha256:1
+neo4j    ok     -      -       -       -        -       -        -        neo4j:5@sha256:3
 `
 	if out.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", &out, want)

@@ -45,6 +45,7 @@ var steps = []struct {
 }{
 	{"start", (*trial).start}, {"write", (*trial).writeMarker}, {"backup", (*trial).backUp}, {"verify", (*trial).verify},
 	{"restore", (*trial).restore}, {"rotate", (*trial).rotate}, {"restart", (*trial).restart},
+	{"replica", (*trial).addReplica},
 }
 
 func (t *trial) run(ctx context.Context) {

@@ -32,7 +32,9 @@ type SecretReference struct {
 type Askers map[string]string
 
 // RegistrationKey returns the key of a registration in [Askers] and [Versions].
-func RegistrationKey(resourceType, name string) string { return strings.ToLower(resourceType) + "/" + name }
+func RegistrationKey(resourceType, name string) string {
+	return strings.ToLower(resourceType) + "/" + name
+}
 
 // askersOf returns the [Askers] in the status of an environment or a recipe pack.
 func askersOf(recipeSet core.Resource) Askers {
