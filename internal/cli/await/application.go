@@ -291,10 +291,10 @@ func (w *applicationWait) awaitVerdict(ctx context.Context) error {
 	}
 }
 
-// failure returns the error for a failed application. It omits the first line of the explanation if that repeats the reason.
+// failure returns the error for a failed application. It omits the first line of the explanation if that only restates its health.
 func failure(title, reason string, e arm.Explanation) error {
 	text := diagnose.Text(e)
-	if len(e.Chain) > 0 && strings.Contains(e.Chain[0].Message, strings.TrimSuffix(reason, ".")) {
+	if len(e.Chain) > 0 && e.Chain[0].Reason == diagnose.ReasonMemberNotReady {
 		text = diagnose.Details(e)
 	}
 	return errors.New(strings.TrimSpace(fmt.Sprintf("%s has failed: %s\n%s", title, reason, text)))

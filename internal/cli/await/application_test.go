@@ -59,12 +59,12 @@ func TestCrashCountsUnlessItsReplacementIsStarting(t *testing.T) {
 
 func TestAFailureNamesItsCauseOnce(t *testing.T) {
 	const head, chain = "application shop has failed: web is Failed.\n", "  <- Pod shop/web: it crashes (Crash)"
-	for message, want := range map[string]string{
-		"its health is Failed: web is Failed": head + chain,
-		"its health is Failed: db is missing": head + "Application shop is not ready: its health is Failed (MemberNotReady)\n" + chain,
+	for reason, want := range map[string]string{
+		"MemberNotReady": head + chain,
+		"Failed":         head + "Application shop is not ready: in any words (Failed)\n" + chain,
 	} {
 		e := arm.Explanation{Chain: []arm.Cause{
-			{Kind: "Application", Name: "shop", Reason: "MemberNotReady", Summary: "its health is Failed", Message: message},
+			{Kind: "Application", Name: "shop", Reason: reason, Message: "in any words"},
 			{Kind: "Pod", Namespace: "shop", Name: "web", Reason: "Crash", Message: "it crashes"},
 		}}
 		if got := failure("application shop", "web is Failed.", e).Error(); got != want {

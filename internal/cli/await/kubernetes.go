@@ -172,8 +172,7 @@ func isRefused(r *radapp.Recipe, ready *metav1.Condition) bool {
 		return true
 	case radapp.ReasonProvisioningFailed:
 		p := r.Status.Pairing
-		isCurrent := p != nil && p.Failure != nil && strings.Contains(ready.Message, p.Failure.Message)
-		return isCurrent && p.Failure.Permanent
+		return p != nil && p.Failure != nil && p.Failure.Permanent
 	}
 	return false
 }

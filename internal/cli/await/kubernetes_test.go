@@ -44,7 +44,6 @@ func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
 			condition("Reconciling", metav1.ConditionTrue, "")), reason: "on its way"},
 		"a refused namespace": {r: failedWith(radapp.ReasonEnvironmentRefused, "Forbidden: no"), wantErr: "EnvironmentRefused: Forbidden"},
 		"a permanent failure": {r: permanent(undeployed("in any words"), "in any words"), wantErr: "in any words"},
-		"an error after one":  {r: permanent(undeployed("a timeout"), "in any words"), reason: "a timeout"},
 		"an unbound claim":    {r: undeployed("cannot resize the PVCs of db: the PVC a has no volume yet"), reason: "no volume yet"},
 		"a registry that is down": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeDownload)+": later"),
 			reason: "later"},

@@ -34,14 +34,14 @@ func hasSources(spec radapp.RecipeSpec) bool {
 func (p *pass) readCheckpoint(ctx context.Context) (err error) {
 	needed := needsCheckpoint(p.recipe)
 	if needed {
-		p.r.withoutCheckpoint.Delete(p.recipe.UID)
-	} else if _, none := p.r.withoutCheckpoint.Load(p.recipe.UID); none || p.wasReady() {
+		p.remember(func(s *state) { s.withoutCheckpoint = false })
+	} else if p.remembered().withoutCheckpoint || p.wasReady() {
 		return nil
 	}
 
 	p.checkpoint, err = pairing.ReadCheckpoint(ctx, p.r.live, p.recipe)
 	if err == nil && p.checkpoint == nil && !needed {
-		p.r.withoutCheckpoint.Store(p.recipe.UID, true)
+		p.remember(func(s *state) { s.withoutCheckpoint = true })
 	}
 	return err
 }

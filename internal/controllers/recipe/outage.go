@@ -155,7 +155,7 @@ func (p *pass) releaseHook(ctx context.Context) error {
 		return err
 	}
 	if p.record.Resource != "" {
-		p.r.deletedHooks.Store(kube.ObjectKeyFromObject(p.recipe), p.recipe.DeepCopy())
+		p.r.deletedHooks.add(kube.ObjectKeyFromObject(p.recipe), p.recipe.DeepCopy())
 	}
 	return p.removeFinalizer(ctx)
 }

@@ -97,11 +97,11 @@ func rivalOf(s *corev1.Secret, recipe *radapp.Recipe) string {
 
 // historyOf returns the history of the Recipe's Secret. Only one reconcile of a Recipe runs at a time.
 func (p *pass) historyOf(name string) *secretHistory {
-	if h, ok := p.r.histories.Load(p.recipe.UID); ok && h.(*secretHistory).name == name {
-		return h.(*secretHistory)
+	if h := p.remembered().secret; h != nil && h.name == name {
+		return h
 	}
 	h := &secretHistory{name: name}
-	p.r.histories.Store(p.recipe.UID, h)
+	p.remember(func(s *state) { s.secret = h })
 	return h
 }
 

@@ -134,21 +134,8 @@ type reconciler struct {
 	runner pairing.Runner
 	// secrets monitors the Secrets that Recipes write, and sources those that they read.
 	secrets, sources pairing.SecretMonitor
-	// written maps a Recipe's UID to the resourceVersion of the controller's last write. An older cached object
-	// is read again from the API server, so that a reconcile never acts on a stale status.
-	written sync.Map
-	// verified maps a Recipe's UID to the live hash in its status, once this process has compared it with the resource.
-	verified sync.Map
-	// outageRetries counts, by UID, consecutive reconciles that could not reach the control plane.
-	outageRetries sync.Map
-	// histories maps a Recipe's UID to its *secretHistory.
-	histories sync.Map
-	// withoutCheckpoint has the UIDs of the Recipes that are known to neither need nor have a checkpoint.
-	withoutCheckpoint sync.Map
-	// deletedHooks maps the name of a Recipe that was deleted without a finalizer to its last version.
-	deletedHooks sync.Map
-	// repeatedDeletions maps the UID of a removed Recipe to the time at which its deletion was last repeated.
-	repeatedDeletions sync.Map
+	states           states
+	deletedHooks     deletedHooks
 	// secretSources has, by the name of a Secret, a slice of [secretSource] with the newest first. notingSource guards its changes.
 	secretSources *lru.Cache
 	notingSource  sync.Mutex
@@ -162,28 +149,22 @@ func (r *reconciler) needsReconcile(e event.UpdateEvent) bool {
 	if !ok || !newOK || before.ResourceVersion == after.ResourceVersion {
 		return true // A resync reconciles every object.
 	}
-	last, written := r.written.Load(after.UID)
-	return !written || last != after.ResourceVersion || after.Status.ObservedGeneration != after.Generation ||
+	return r.states.get(after.UID).written != after.ResourceVersion || after.Status.ObservedGeneration != after.Generation ||
 		before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero() || !maps.Equal(before.Annotations, after.Annotations)
 }
 
 // nextOutageDelay counts a reconcile that could not reach the control plane and returns the delay before the
 // next one.
 func (r *reconciler) nextOutageDelay(uid types.UID) time.Duration {
-	n, _ := r.outageRetries.LoadOrStore(uid, 0)
-	count := n.(int)
-	r.outageRetries.Store(uid, count+1)
+	count := r.states.get(uid).outageRetries
+	r.states.update(uid, func(s *state) { s.outageRetries++ })
 	return core.Backoff{Initial: r.FirstRetry, Max: r.MaxRetry}.Delay(count)
 }
 
-// forget discards the state of a deleted Recipe.
+// forget discards the state of a deleted Recipe, except for what its pending deletion needs.
 func (r *reconciler) forget(o pairing.Object, uid types.UID) {
 	r.Waker.Forget(o)
-	r.written.Delete(uid)
-	r.verified.Delete(uid)
-	r.outageRetries.Delete(uid)
-	r.histories.Delete(uid)
-	r.withoutCheckpoint.Delete(uid)
+	r.states.update(uid, func(s *state) { *s = state{repeatedDeletion: s.repeatedDeletion} })
 }
 
 // secretConflictHandler requeues Recipes with a SecretConflict when another Recipe in their namespace may have
@@ -221,8 +202,8 @@ func (r *reconciler) fetch(ctx context.Context, key types.NamespacedName) (*rada
 	if err := r.cache.Get(ctx, key, &recipe); err != nil {
 		return nil, err
 	}
-	if last, ok := r.written.Load(recipe.UID); ok {
-		if c, err := resourceversion.CompareResourceVersion(recipe.ResourceVersion, last.(string)); err != nil || c < 0 {
+	if last := r.states.get(recipe.UID).written; last != "" {
+		if mayBeOlder(recipe.ResourceVersion, last) {
 			var fresh radapp.Recipe
 			if err := r.live.Get(ctx, key, &fresh); err != nil {
 				return nil, err
@@ -233,7 +214,18 @@ func (r *reconciler) fetch(ctx context.Context, key types.NamespacedName) (*rada
 	return recipe.DeepCopy(), nil
 }
 
-func (r *reconciler) recordWrite(uid types.UID, version string) { r.written.Store(uid, version) }
+// mayBeOlder reports whether a resourceVersion is before another, or cannot be compared with it.
+func mayBeOlder(version, other string) bool {
+	order, err := resourceversion.CompareResourceVersion(version, other)
+	if err != nil {
+		return true
+	}
+	return order < 0
+}
+
+func (r *reconciler) recordWrite(uid types.UID, version string) {
+	r.states.update(uid, func(s *state) { s.written = version })
+}
 
 // Reconcile advances one Recipe, and what deleted Recipes of its name have left, as far as it can without blocking.
 func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
@@ -304,7 +296,7 @@ func (r *reconciler) run(ctx context.Context, object pairing.Object, p *pass) (_
 	}
 	result, err := p.finish(ctx, err)
 	if stored := p.before.Status.Pairing; stored != nil && p.outcome.State == pairing.Done {
-		r.verified.Store(recipe.UID, stored.LiveHash)
+		p.remember(func(s *state) { s.verifiedHash, s.isVerified = stored.LiveHash, true })
 	}
 	r.Waker.Track(object, !p.settled, p.trackedIDs()...)
 	return result, err

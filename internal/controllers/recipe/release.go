@@ -64,19 +64,19 @@ func (r *reconciler) noteDeletedHook(_ context.Context, e event.DeleteEvent, q p
 	}
 
 	key := kube.ObjectKeyFromObject(recipe)
-	r.deletedHooks.Store(key, recipe)
+	r.deletedHooks.add(key, recipe)
 	q.Add(reconcile.Request{NamespacedName: key})
 }
 
 // retainDeletedHook marks the resource of a deleted hook as retained, unless its successor owns it. It returns when to try
 // again, or zero. The data does not depend on it, because the resource has the policy Retain.
 func (r *reconciler) retainDeletedHook(ctx context.Context, key types.NamespacedName) time.Duration {
-	noted, ok := r.deletedHooks.Load(key)
-	if !ok {
+	noted := r.deletedHooks.get(key)
+	if noted == nil {
 		return 0
 	}
 
-	p := newPass(r, noted.(*radapp.Recipe).DeepCopy())
+	p := newPass(r, noted.DeepCopy())
 	if err := p.removeResource(ctx); err != nil {
 		p.log.Debug("the resource of the deleted hook is not marked as retained yet", "error", err)
 		return r.nextOutageDelay(p.recipe.UID)
@@ -87,7 +87,7 @@ func (r *reconciler) retainDeletedHook(ctx context.Context, key types.Namespaced
 		return r.nextOutageDelay(p.recipe.UID)
 	}
 
-	r.deletedHooks.CompareAndDelete(key, noted)
+	r.deletedHooks.remove(key, noted)
 	r.forget(pairing.Object{Kind: Kind, Namespace: key.Namespace, Name: key.Name}, p.recipe.UID)
 	return 0
 }

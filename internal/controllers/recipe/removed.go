@@ -223,7 +223,7 @@ func (r *reconciler) followRemoved(ctx context.Context, key types.NamespacedName
 		if err := r.cleanUpRemoved(ctx, removed); err != nil {
 			return 0, err
 		}
-		r.repeatedDeletions.Delete(removed.Recipe.UID)
+		r.states.update(removed.Recipe.UID, func(s *state) { s.repeatedDeletion = time.Time{} })
 	}
 	return again, nil
 }

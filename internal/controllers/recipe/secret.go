@@ -87,7 +87,7 @@ func (p *pass) disown(ctx context.Context, s *corev1.Secret, recipes ...string) 
 	patch := kube.MergeFromWithOptions(s.DeepCopy(), kube.MergeFromWithOptimisticLock{})
 	s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, isRecipe)
 	metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationCreated, "true")
-	p.r.histories.Delete(p.recipe.UID) // This change must not count as an overwrite.
+	p.remember(func(known *state) { known.secret = nil }) // This change must not count as an overwrite.
 	return p.r.cache.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
 }
 
@@ -237,7 +237,7 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 // adjustOwner keeps Kubernetes from deleting a Secret together with a Recipe that it must outlive.
 func (p *pass) adjustOwner(ctx context.Context, s *corev1.Secret) error {
 	if leavesSecret(p.recipe) && isMadeFor(s, p.recipe) {
-		p.r.histories.Delete(p.recipe.UID) // This change must not count as an overwrite.
+		p.remember(func(known *state) { known.secret = nil }) // This change must not count as an overwrite.
 		return detachSecret(ctx, p.r.cache, s, p.recipe)
 	}
 

@@ -126,7 +126,7 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 	var result reconcile.Result
 	var retry error
 	if !core.IsCode(err, core.CodeUnavailable) && !core.IsCode(err, core.CodeUnauthorized) {
-		p.r.outageRetries.Delete(p.recipe.UID)
+		p.remember(func(s *state) { s.outageRetries = 0 })
 	}
 	switch {
 	case err == nil:
@@ -148,6 +148,7 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 		err = nil
 		if !p.wasReady() {
 			err = &waitingError{reason: p.failureReason(), message: retry.Error(), failed: true}
+			p.setAsideFailure()
 		}
 	}
 	p.setConditions(err)
@@ -161,6 +162,14 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 		return reconcile.Result{}, retry
 	}
 	return result, nil
+}
+
+// setAsideFailure records that the condition Ready reports another error than the last failed attempt, so that radial wait does not give up
+// on that one. The next failed attempt says again whether it is permanent.
+func (p *pass) setAsideFailure() {
+	if stored := p.recipe.Status.Pairing; stored != nil && stored.Failure != nil {
+		stored.Failure.Permanent = false
+	}
 }
 
 func (p *pass) failureReason() string {

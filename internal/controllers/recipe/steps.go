@@ -342,8 +342,8 @@ func (p *pass) recordIntent(ctx context.Context) error {
 
 // applyResource advances the paired resource towards the desired state.
 func (p *pass) applyResource(ctx context.Context) error {
-	verified, _ := p.r.verified.Load(p.recipe.UID)
-	p.record.Unverified = verified != p.record.LiveHash
+	known := p.remembered()
+	p.record.Unverified = !known.isVerified || known.verifiedHash != p.record.LiveHash
 	out, err := p.r.runner.Apply(ctx, p.desired, &p.record)
 	p.outcome = out
 	p.reportDrift(ctx, out.Resource)
@@ -408,7 +408,12 @@ func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 	case core.CodeDeletionProtected:
 		return &stalledError{radapp.ReasonDeletionProtected, p.describeProtection(err)}
 	}
-	return &waitingError{reason: reason, message: fmt.Sprintf("%s: %s", err.Code, err.Message), after: out.RetryAfter, failed: true}
+
+	message := err.Message
+	if reason != radapp.ReasonDataLossRefused { // That is also the code, and readers print the reason beside the message.
+		message = string(err.Code) + ": " + message
+	}
+	return &waitingError{reason: reason, message: message, after: out.RetryAfter, failed: true}
 }
 
 // describeProtection adds to the refusal of a cloud how the Recipe goes on.

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 )
 
@@ -23,8 +24,6 @@ import (
 const (
 	// The controller caches no pods, so it looks for users on a timer, which slows down between these bounds.
 	minUseRecheck, maxUseRecheck = time.Second, 30 * time.Second
-	// oneUpgrade is how long before it deletes a Recipe one upgrade may have created its successor.
-	oneUpgrade = time.Minute
 )
 
 // useOf returns what keeps the database of a removed Recipe, and the workloads among that. They are nil if they cannot be found out, which
@@ -97,7 +96,7 @@ func describeUse(removed pairing.RemovedRecipe, users []pairing.User, others []r
 		case !maySucceed(&other, removed):
 		case other.WaitsToStartEmpty():
 			lasting = append(lasting, "the held Recipe "+other.Name)
-		case removed.Time.Sub(other.CreationTimestamp.Time) < oneUpgrade: // It may yet be held.
+		case removed.Time.Sub(other.CreationTimestamp.Time) < dataloss.OneUpgrade: // It may yet be held.
 			limited = append(limited, "the new Recipe "+other.Name)
 		}
 	}
@@ -141,7 +140,7 @@ func (r *reconciler) followUse(ctx context.Context, removed pairing.RemovedRecip
 		}
 
 		r.Log.Info("repeating the deletion of a resource whose users have changed", "resource", live.ID, "usedBy", remover.Use.By)
-		r.repeatedDeletions.Store(removed.Recipe.UID, r.Now())
+		r.states.update(removed.Recipe.UID, func(s *state) { s.repeatedDeletion = r.Now() })
 		id, _ := core.ParseID(resource.ID) // It has just been used.
 		if _, err := remover.Delete(ctx, id, resource.APIVersion, string(removed.Recipe.UID), deletion.Removed); err != nil {
 			return false, err
@@ -153,8 +152,8 @@ func (r *reconciler) followUse(ctx context.Context, removed pairing.RemovedRecip
 // isDeletionDue reports whether the server has yet to hear of the present use of a resource, or that use has had its time.
 func (r *reconciler) isDeletionDue(removed pairing.RemovedRecipe, live *arm.Resource, use pairing.Use) bool {
 	state := client.State(live)
-	last, repeated := r.repeatedDeletions.Load(removed.Recipe.UID)
-	hasJustFailed := state == core.StateFailed && repeated && r.Now().Sub(last.(time.Time)) < maxUseRecheck
+	last := r.states.get(removed.Recipe.UID).repeatedDeletion
+	hasJustFailed := state == core.StateFailed && !last.IsZero() && r.Now().Sub(last) < maxUseRecheck
 	if !state.Terminal() || hasJustFailed {
 		return false
 	}

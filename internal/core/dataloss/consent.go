@@ -3,6 +3,7 @@ package dataloss
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -20,3 +21,6 @@ func ConsentStep(r core.Resource, token string) string {
 	}
 	return fmt.Sprintf("give %s the tag '%s': '%s' in its template", r.ID.Name(), radapp.TagAllowDataLoss, token)
 }
+
+// OneUpgrade is how far apart one upgrade of a release may delete a Recipe and create its successor.
+const OneUpgrade = time.Minute
