@@ -95,10 +95,29 @@ func (s Server) announcesOverwrite() bool {
 	return s.Login != nil || strings.Contains(s.settings["restore.sh"], "BEFORE_OVERWRITE")
 }
 
+// restoreState is what recipes/job.sh has recorded in the termination log of its container.
+type restoreState string
+
+// beforeOverwrite is the first state. The script must replace it before it changes the server's data.
+const beforeOverwrite restoreState = "unchanged"
+
+// recordedState returns the last state of a restore that has ended, or "". The kubelet puts any message of the runtime before it.
+func recordedState(pod *corev1.Pod) restoreState {
+	ended := stateOf(pod, restoreStep).Terminated
+	if ended == nil {
+		return ""
+	}
+	fields := strings.Split(ended.Message, ": ")
+	record, isComplete := strings.CutSuffix(fields[len(fields)-1], "\n")
+	if !isComplete {
+		return ""
+	}
+	return restoreState(record)
+}
+
 // isUnchangedBy reports whether the pod of a restore is known to have ended before it overwrote anything.
 func (s Server) isUnchangedBy(pod *corev1.Pod) bool {
-	ended := stateOf(pod, restoreStep).Terminated
-	return endedBeforeScript(pod) || (s.announcesOverwrite() && ended != nil && strings.HasSuffix(ended.Message, "unchanged\n"))
+	return endedBeforeScript(pod) || (s.announcesOverwrite() && recordedState(pod) == beforeOverwrite)
 }
 
 // aftermath describes the server after a restore that has not succeeded.
