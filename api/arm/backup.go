@@ -51,6 +51,8 @@ type BackupProblem struct {
 	Reason   string `json:"reason"`
 	Message  string `json:"message"`
 	NextStep string `json:"nextStep"`
+	// Command is the command of the next step, if it has one.
+	Command string `json:"command,omitempty"`
 }
 
 // HasProblem reports whether the backups need attention.

@@ -16,6 +16,9 @@ type Explanation struct {
 	PossibleCauses []Cause `json:"possibleCauses,omitempty"`
 	// NextStep is the one thing to do about the root cause.
 	NextStep string `json:"nextStep,omitempty"`
+	// Commands are those of the next step that can be run as they are, and Plans names the waiting plans of which it tells.
+	Commands []string `json:"commands,omitempty"`
+	Plans    []string `json:"plans,omitempty"`
 	// Operation is the latest operation that matters to the chain, if there is one.
 	Operation *Operation `json:"operation,omitempty"`
 	// Rollout is the unfinished rollout that has changed the last resource with a recipe in the chain, if that is not ready.
@@ -24,13 +27,11 @@ type Explanation struct {
 	Events []Event `json:"events,omitempty"`
 	// Cloud lists the subject's cloud identity, its grants and its resources in clouds as Radial has recorded them. No cloud is asked.
 	Cloud []Cause `json:"cloud,omitempty"`
-	// Drift lists the changed and deleted objects of the resources in the chain.
-	Drift []Cause `json:"drift,omitempty"`
-	// Abandoned has a cause for each [Abandonment] of the subject, of its members and of what it uses.
-	Abandoned []Cause `json:"abandoned,omitempty"`
-	// Warnings has what needs attention although it keeps nothing from being ready, such as a database without a volume.
+	// Findings are those of the subject, of its members and of what it uses.
+	Findings []Finding `json:"findings,omitempty"`
+	// Warnings has what only the examination of the objects has shown, although it keeps nothing from being ready, such as a full disk.
 	Warnings []Cause `json:"warnings,omitempty"`
-	// Backups has the databases among the subject, its members and what it uses, those with a problem first.
+	// Backups has the databases among the subject, its members and what it uses. Their problems are among the findings.
 	Backups []ResourceBackups `json:"backups,omitempty"`
 	// Skipped says what could not be examined, and why.
 	Skipped []string `json:"skipped,omitempty"`

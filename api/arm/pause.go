@@ -5,8 +5,11 @@ import "time"
 // PausePath is the path of the [Pause]. Its children are "differences" and "resume".
 const PausePath = "/planes/radius/local/providers/System.Resources/pause"
 
-// PauseNextStep says what to do about a [Pause].
-const PauseNextStep = "an administrator must review radial store diff, and then run radial store resume"
+// PauseNextStep says what to do about a [Pause], and PauseCommand is its first command.
+const (
+	PauseNextStep = "an administrator must review " + PauseCommand + ", and then run radial store resume"
+	PauseCommand  = "radial store diff"
+)
 
 // Pause says whether Radial has stopped acting, because its store is not the one with which the cluster was last changed.
 type Pause struct {

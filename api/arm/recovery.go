@@ -85,59 +85,6 @@ type DeletedVolume struct {
 	Spare bool `json:"spare,omitempty"`
 }
 
-// TerminatingPath is the path of a [TerminatingList], as far as the caller may read its resources and stacks.
-const TerminatingPath = RecoveryPath + "/terminating"
-
-// TerminatingList is the response of [TerminatingPath].
-type TerminatingList struct {
-	Value []TerminatingData `json:"value"`
-}
-
-// TerminatingData says that pods still run on deleted PVCs of a resource or a stack. Its message is also in
-// properties.status.pvcTerminating of a resource.
-type TerminatingData struct {
-	ResourceID  string `json:"resourceId"`
-	Application string `json:"application,omitempty"`
-	Environment string `json:"environment,omitempty"`
-	// Entry is the name with which an undeletion restarts the pods on new PVCs for the same volumes; see [DeletedPath]. It is empty
-	// if that is not the remedy, as for the PVC of a replica.
-	Entry string `json:"entry,omitempty"`
-	// Message names the PVCs, and says what to do.
-	Message string `json:"message"`
-}
-
-// MissingPath is the path of a [MissingList], as far as the caller may read its resources. The query parameter id limits it to a
-// resource, an application or an environment.
-const MissingPath = RecoveryPath + "/missing"
-
-// MissingList is the response of [MissingPath].
-type MissingList struct {
-	Value []MissingData `json:"value"`
-}
-
-// MissingData says that somebody has deleted the server of a database, or the PVC of one that does not run.
-type MissingData struct {
-	ResourceID  string `json:"resourceId"`
-	Application string `json:"application,omitempty"`
-	Environment string `json:"environment,omitempty"`
-	Owner       *Owner `json:"owner,omitempty"`
-	// Namespace is that of the owner, or else that of the server.
-	Namespace string `json:"namespace"`
-	// Retained reports that the owner no longer requests the resource.
-	Retained bool `json:"retained,omitempty"`
-	// Entry is the name with which an undeletion brings the data back, if its volume is kept and the caller may see that.
-	Entry    string `json:"entry,omitempty"`
-	Reason   string `json:"reason"`
-	Message  string `json:"message"`
-	NextStep string `json:"nextStep"`
-}
-
-// The values of [MissingData].Reason.
-const (
-	ReasonServerDeleted = "ServerDeleted"
-	ReasonPVCDeleted    = "PVCDeleted"
-)
-
 // Undo says whether the deletion of an object with data can be undone.
 type Undo struct {
 	// Seconds is how long after the deletion it can be undone. It is 0 if it cannot, and Reason then says why.

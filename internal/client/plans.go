@@ -37,13 +37,6 @@ func (c *Client) Plans(ctx context.Context, state string) ([]arm.Plan, error) {
 	return collect[arm.Plan](ctx, c, arm.PlansPath, query, 0)
 }
 
-// PendingDeletions lists the resources that the caller may read, and whose Recipes have gone without an approval of their deletion.
-func (c *Client) PendingDeletions(ctx context.Context) ([]arm.PendingResourceDeletion, error) {
-	var list arm.PendingResourceDeletionList
-	_, err := c.callJSON(ctx, http.MethodGet, arm.PendingDeletionsPath, versionQuery(apiVersionPlans), nil, nil, &list)
-	return list.Value, err
-}
-
 // ForecastPlan returns the state in which the plan for a write or a deletion by a resource's Recipe would begin, or "" if the server cannot
 // tell. kind is [arm.PlanOfWrite] or [arm.PlanOfDeletion].
 func (c *Client) ForecastPlan(ctx context.Context, id, kind, deletionPolicy string) (string, error) {

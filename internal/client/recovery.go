@@ -21,25 +21,6 @@ func (c *Client) Deleted(ctx context.Context, id core.ID) (list arm.DeletedList,
 	return list, err
 }
 
-// Terminating returns the resources and stacks whose pods still run on deleted PVCs.
-func (c *Client) Terminating(ctx context.Context) ([]arm.TerminatingData, error) {
-	var list arm.TerminatingList
-	_, err := c.callJSON(ctx, http.MethodGet, arm.TerminatingPath, nil, nil, nil, &list)
-	return list.Value, err
-}
-
-// MissingData returns the databases that lack their server or their PVC. id is a resource, an application, an environment, or zero for
-// all.
-func (c *Client) MissingData(ctx context.Context, id core.ID) ([]arm.MissingData, error) {
-	query := url.Values{}
-	if !id.IsZero() {
-		query.Set("id", id.String())
-	}
-	var list arm.MissingList
-	_, err := c.callJSON(ctx, http.MethodGet, arm.MissingPath, query, nil, nil, &list)
-	return list.Value, err
-}
-
 // Undelete starts the operation that brings an entry of [Client.Deleted] back, and returns its name. volumes chooses among
 // those of an operator, or among several of one PVC.
 func (c *Client) Undelete(ctx context.Context, name string, volumes ...string) (operation string, _ error) {

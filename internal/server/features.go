@@ -31,6 +31,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/routes/explanation"
 	"github.com/radial-project/radial/internal/controlplane/routes/resourceapi"
 	"github.com/radial-project/radial/internal/controlplane/routes/resourcetype"
+	"github.com/radial-project/radial/internal/controlplane/view/finding"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -179,12 +180,10 @@ func (s *Server) rolloutAPI() rollout.API {
 	}
 }
 
-func (s *Server) explanationAPI(resources *resourceapi.API) explanation.API {
+func (s *Server) explanationAPI(resources *resourceapi.API, findings *finding.Service) explanation.API {
 	api := explanation.API{
 		Store: s.o.Store, Types: s.o.Types, Provider: s.provider, Plans: s.plans, Topology: s.topology,
-		Connect: s.inspectCluster, AddDrift: s.driftAPI().Explain, ShowOperation: resources.ShowOperation, Pause: s.pause.Status,
-		Abandoned: s.recovery.Reports.List, Terminating: s.recovery.Terminating.Reported, Backups: s.backups.List,
-		MissingData: s.recovery.Missing.List,
+		Connect: s.inspectCluster, ShowOperation: resources.ShowOperation, Pause: s.pause.Status, Findings: findings, Backups: s.backups.List,
 	}
 	if s.o.Installation != nil {
 		api.ServiceCluster = s.o.Installation.Cluster

@@ -49,6 +49,7 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 	objects := &inspect.Service{
 		Store: o.Store, Topology: s.topology, Connect: s.connectCluster, Confine: o.Deployments.Confine, RetentionOf: s.provider.RetentionOf,
 	}
+	findings := s.newFindings()
 	types := &resourcetype.API{Types: o.Types, Manifests: manifests, Cascades: s.cascades}
 
 	return []func(auth.AddRoute){
@@ -59,7 +60,8 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 		resources.ScopeRoutes,
 		clusters.Routes,
 		s.credentials().Routes,
-		s.explanationAPI(resources).Routes,
+		findings.Routes,
+		s.explanationAPI(resources, findings).Routes,
 		inspect.API{Service: objects, Types: o.Types}.Routes,
 		s.driftAPI().Routes,
 		password.API{Store: o.Store, Provider: s.provider, Refreshes: refresh.New(s.resources), Admit: s.plans.AdmitRotation,

@@ -180,12 +180,20 @@ func (r *run) deletionAnswer(o *owner, it item, rest outcome) outcome {
 	}
 
 	out := outcome{message: "its deletion is pending"}
-	for _, pending := range about[struct{ ResourceID, Plan, PlanState string }](r, o.site, systemPath+"/pendingDeletions") {
+	type finding struct {
+		Subject struct{ ID string }
+		Plan    string
+	}
+	for _, pending := range about[finding](r, o.site, systemPath+"/findings?source=pendingDeletions") {
+		if !strings.EqualFold(pending.Subject.ID, o.resourceID(it)) || pending.Plan == "" {
+			continue
+		}
+		var deciding struct{ State string }
+		r.read(systemPath+"/plans/"+pending.Plan, &deciding)
 		switch {
-		case !strings.EqualFold(pending.ResourceID, o.resourceID(it)):
-		case pending.PlanState == "WaitingForApproval" && r.awaitsApproval(o.site, pending.Plan):
+		case deciding.State == "WaitingForApproval" && r.awaitsApproval(o.site, pending.Plan):
 			out.state = waiting
-		case pending.PlanState == "Rejected" && r.rejecting:
+		case deciding.State == "Rejected" && r.rejecting:
 			out.state = failed
 		}
 	}

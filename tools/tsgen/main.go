@@ -23,8 +23,8 @@ var roots = []any{
 	arm.Rollout{}, arm.Catalog{}, arm.ObjectList{}, arm.ObjectYAML{}, arm.PodLog{}, arm.Database{}, arm.TeamProperties{},
 	arm.ClientList{}, arm.AddressList{}, arm.RevisionList{}, arm.PlanList{}, arm.PlanComment{}, arm.EnvironmentRecipes{},
 	arm.SignInOptions{}, arm.SignInStart{}, arm.SignInGrant{}, arm.SignInTokens{},
-	arm.DriftList{}, arm.DeletedList{}, arm.AbandonmentList{}, arm.DeletionOutlook{}, arm.RecoverySettings{},
-	arm.PendingResourceDeletionList{},
+	arm.DriftList{}, arm.DeletedList{}, arm.DeletionOutlook{}, arm.RecoverySettings{},
+	arm.FindingList{},
 }
 
 func main() {

@@ -87,7 +87,6 @@
     plans/{name}/apply: Applies the plan, and returns it with its `operation`.
     plans/{name}/approve: Approves it. The body may have a `comment`.
     plans/{name}/reject: Rejects it. The body may have a `comment`.
-    pendingDeletions: Lists the deletions that wait for approval, each with its plan.
     planForecast: >-
       Says whether a change of the Recipe of `id=ID` would wait for approval, and stores nothing. `kind` is `Write`, or `Deletion` with an
       optional `deletionPolicy`. The `state` is `Waiting`, `Ready`, or empty if it is not known.
@@ -103,6 +102,9 @@
     health: >-
       Returns the health of every application, of those with `name=NAME`, or of the application or resource `id=ID`. With `after=REVISION`
       and `Prefer: wait`, it waits for a change.
+    findings: >-
+      Lists [what needs attention](api.md#findings). `id=ID` selects a resource, a stack, an application or an environment, and `source=`
+      one source.
     explanation: Says why `id=ID` is not ready, as `radial why` does.
     clients: Lists the direct and indirect clients of `id=ID`, or of the resources with `name=NAME`.
     addresses: Lists the discovered dependencies, the external hosts and the entry points of `id=ID`.
@@ -129,10 +131,8 @@
     abandonedData/{name}/acknowledge: Consents to such a switch of the resource `id=ID`.
     abandonedData/copied: Reports that the data of `from=ID` was copied to `id=ID`, so that the switch needs no approval. The server does not verify it.
     recovery: Returns each environment's recovery window and its problems.
-    recovery/missing: Lists the databases whose server or PVC has been deleted, each with its next step.
     recovery/outlook: Says what the deletion of `id=ID` would do to data, optionally with `cascade=true`.
     recovery/placements: Tells a controller where its namespace has a resource of `type=` and `name=`, or its data.
-    recovery/terminating: Lists the resources and stacks whose pods still run on deleted PVCs.
     rotation: Returns the Secrets and the clients that a rotation of the password of `id=ID` concerns.
     rotation/start: Obtains the approval for that rotation.
     rotation/deliver: Runs the recipe for a step of it.

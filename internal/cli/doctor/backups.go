@@ -27,9 +27,10 @@ const (
 )
 
 // scheduleDependency names the CronJobs of a resource, on which only its backups depend.
-func scheduleDependency(id string) dependency { return "schedule of " + resourceDependency(id) }
+func scheduleDependency(id string) dependency { return sourceDependency(arm.SourceBackups, id) }
 
-// checkBackups reports the state of the databases' backups. The Recipes speak for the resources that the server has not listed.
+// checkBackups notes the last backups of the databases that have no problem. The server lists the others among its findings, and the
+// Recipes speak for the resources of which it has said nothing.
 func (e *examination) checkBackups(ctx context.Context) (err error) {
 	var listed []arm.ResourceBackups
 	if e.serverUsable {
@@ -40,15 +41,8 @@ func (e *examination) checkBackups(ctx context.Context) (err error) {
 
 	var notes []string
 	for _, b := range listed {
-		if b.Status.HasProblem() {
-			f := backupFinding(Object{Kind: "Resource", Name: b.ResourceID}, b.Status)
-			f.needs = []dependency{scheduleDependency(b.ResourceID)}
-			if b.Status.Problem.Reason == radapp.ReasonBackupStopped && e.lacksRecipe(b.Owner) {
-				f.NextStep = "apply the Recipe, which was not found in this cluster; if you no longer need the database, run " +
-					"radial resource delete " + b.ResourceID
-			}
-			e.addForOwner(f, b.Owner)
-		} else if b.Owner == nil || e.Namespace == "" || e.Namespace == b.Owner.Namespace {
+		isCovered := b.Owner == nil || e.Namespace == "" || e.Namespace == b.Owner.Namespace
+		if isCovered && !b.Status.HasProblem() {
 			notes = append(notes, fmt.Sprintf("%s in group %s: %s", ui.NameFromID(b.ResourceID), ui.GroupFromID(b.ResourceID), b.Status.Summary()))
 		}
 	}
@@ -75,12 +69,16 @@ func (e *examination) checkBackups(ctx context.Context) (err error) {
 	return err
 }
 
-// lacksRecipe reports whether an owner is a Recipe that the examined cluster should have, but does not.
-func (e *examination) lacksRecipe(owner *arm.Owner) bool {
-	if owner == nil || owner.Kind != "Recipe" || !e.hasListedRecipes || owner.Cluster != cmp.Or(e.member, core.LocalCluster) {
-		return false
+// stepForLostRecipe returns the next step for backups that have stopped because the examined cluster lacks their Recipe, and otherwise "".
+func (e *examination) stepForLostRecipe(f arm.Finding) string {
+	owner := f.Subject.Owner
+	belongsHere := owner.Kind == "Recipe" && owner.Cluster == cmp.Or(e.member, core.LocalCluster)
+	exists := slices.ContainsFunc(e.recipes, func(r *radapp.Recipe) bool { return r.Namespace == owner.Namespace && r.Name == owner.Name })
+	if f.Reason != radapp.ReasonBackupStopped || !belongsHere || !e.hasListedRecipes || exists {
+		return ""
 	}
-	return !slices.ContainsFunc(e.recipes, func(r *radapp.Recipe) bool { return r.Namespace == owner.Namespace && r.Name == owner.Name })
+	return "apply the Recipe, which was not found in this cluster; if you no longer need the database, run radial resource delete " +
+		f.Subject.ID
 }
 
 // noteRemovedSchedules names the other namespaces in which a database has lost its schedule. A registration can cause that, and its author
@@ -135,8 +133,8 @@ func (e *examination) checkStoreBackups(ctx context.Context) error {
 		return nil
 	}
 
-	f := backupFinding(schedule, status)
-	f.Cause = "it backs up Radial's database, and " + f.Cause
+	f := Finding{Severity: Warning, Reason: status.Problem.Reason, Object: schedule,
+		Cause: "it backs up Radial's database, and " + status.Summary(), NextStep: status.Problem.NextStep}
 	switch cronJob := objects.Backups.CronJob; {
 	case cronJob == nil:
 		f.NextStep = e.layout.reinstall()
@@ -145,10 +143,6 @@ func (e *examination) checkStoreBackups(ctx context.Context) error {
 	}
 	e.add(f)
 	return nil
-}
-
-func backupFinding(object Object, s arm.BackupStatus) Finding {
-	return Finding{Severity: Warning, Reason: s.Problem.Reason, Object: object, Cause: s.Summary(), NextStep: s.Problem.NextStep}
 }
 
 // withoutSecrets keeps the promise that no check asks for a Secret. A missing one shows when a pod needs it.

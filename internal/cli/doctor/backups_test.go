@@ -22,7 +22,8 @@ func TestARecipeIsMissingOnlyFromTheListOfItsOwnCluster(t *testing.T) {
 		"another's cluster": {"east", "db-restored", true, false},
 	} {
 		e := &examination{recipes: recipes, hasListedRecipes: c.listed}
-		if got := e.lacksRecipe(&arm.Owner{Cluster: c.cluster, Namespace: "shop", Kind: "Recipe", Name: c.recipe}); got != c.want {
+		owner := arm.Owner{Cluster: c.cluster, Namespace: "shop", Kind: "Recipe", Name: c.recipe}
+		if got := e.stepForLostRecipe(arm.Finding{Subject: arm.Subject{Owner: owner}, Reason: radapp.ReasonBackupStopped}) != ""; got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}

@@ -77,7 +77,7 @@ func (e *examination) checkClaimsIn(ctx context.Context, namespace string, claim
 		if owner.IsResource() {
 			e.add(Finding{Severity: Warning, Reason: radapp.ConditionPVCTerminating,
 				Object: Object{Kind: "PersistentVolumeClaim", Namespace: namespace, Name: c.Name},
-				Cause:  "it " + c.Cause(), NextStep: c.NextStep(owner) + " (" + terminatingGuide + ")"})
+				Cause:  "it " + c.Cause(), NextStep: c.NextStep(owner) + " (" + terminatingGuide + ")", resource: text})
 		}
 	}
 	return nil

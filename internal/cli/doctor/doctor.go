@@ -93,7 +93,8 @@ type examination struct {
 	environments                             []arm.Resource
 	members                                  []arm.Cluster
 	recipes                                  []*radapp.Recipe
-	missingData                              []arm.MissingData
+	// listed has the findings of the server, in all namespaces and environments.
+	listed []arm.Finding
 	// writers has the Recipes by the namespace and the name of their Secrets. It is complete before the workloads are checked.
 	writers map[Object][]writer
 
@@ -141,14 +142,13 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	e.recordError("backups", e.checkBackups(ctx))
 	e.noteBypasses()
 	if e.serverUsable {
+		e.recordError("findings of the server", e.checkListed(ctx))
 		e.recordError("member clusters", e.checkMembers(ctx))
 		e.recordError("rules", e.checkRules(ctx))
 		e.recordError("values of charts", e.checkValues(ctx))
 		e.checkPlainSecrets(ctx)
 		e.checkSources(ctx)
 		e.recordError("recovery window", e.checkRecovery(ctx))
-		e.recordError("pending deletions", e.checkPendingDeletions(ctx))
-		e.recordError("deleted servers and PVCs", e.checkMissingData(ctx))
 		e.recordError("expiring data", e.checkExpiring(ctx))
 		e.noteKeepData()
 		e.recordError("stacks and services", e.noteUnexamined(ctx))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
@@ -12,8 +13,8 @@ type Severity string
 
 // An Error means that something does not work. A Warning means that it may not work as intended.
 const (
-	Error   Severity = "error"
-	Warning Severity = "warning"
+	Error   Severity = arm.SeverityError
+	Warning Severity = arm.SeverityWarning
 )
 
 // Object names the subject of a finding: a Kubernetes object, a resource or a part of Radial.
@@ -28,12 +29,16 @@ type Finding struct {
 	Object   Object `json:"object"`
 	Cause    string `json:"cause"`
 	NextStep string `json:"nextStep"`
+	// Command is that of the next step, if the server has named one.
+	Command string `json:"command,omitempty"`
 	// Consequences are the problems that this one causes.
 	Consequences []*Finding `json:"consequences,omitempty"`
 
 	// A finding is a consequence of another if its needs include the dependency that the other breaks. The first such need decides.
 	breaks dependency
 	needs  []dependency
+	// resource is the id of the resource or the stack that the finding is about, if its object does not tell.
+	resource string
 	// inferred is the cause to report if no check has found one. Findings with the same inferred cause share it.
 	inferred *Finding
 	// recent marks work that may just be in progress. It is reported only as a consequence of an error.

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,7 +23,10 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 	for _, env := range settings.Environments {
 		name := ui.NameFromID(env.ID)
 		object := Object{Kind: "Environment", Name: name}
-		for _, id := range env.Refused {
+		for _, id := range env.Refused { // An Owner of the environment learns of those in all namespaces, and of those that she may not read.
+			if e.isListed(id, radapp.ConditionChangeRefused) {
+				continue
+			}
 			e.add(Finding{Severity: Warning, Reason: radapp.ConditionChangeRefused, Object: object,
 				Cause:    ui.Describe(id, "") + " stays as it is, because its registered recipe would lose data",
 				NextStep: "take the change of the registration back, or see radial resource show " + id + " for the step of consent"})
@@ -49,34 +51,6 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 	return err
 }
 
-// checkMissingData names the databases whose server or PVC has been deleted.
-func (e *examination) checkMissingData(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
-	defer cancel()
-	var err error
-	e.missingData, err = e.api.MissingData(ctx, core.ID{})
-
-	for _, d := range e.missingData {
-		if cmp.Or(e.Namespace, d.Namespace) == d.Namespace && e.coversEnvironment(d.Environment) {
-			e.add(missingDataFinding(d))
-		}
-	}
-	return err
-}
-
-// missingDataFinding is an error for a database that should run. One that is stopped or retained fails nothing yet.
-func missingDataFinding(d arm.MissingData) Finding {
-	id, _ := core.ParseID(d.ResourceID) // The server has written it.
-	f := Finding{Severity: Warning, Reason: d.Reason, Object: Object{Kind: id.Type(), Name: id.Name()}, Cause: d.Message, NextStep: d.NextStep}
-	if d.Owner != nil && !d.Retained {
-		f.Object = Object{Kind: d.Owner.Kind, Namespace: d.Owner.Namespace, Name: d.Owner.Name}
-	}
-	if d.Reason == arm.ReasonServerDeleted && !d.Retained {
-		f.Severity = Error
-	}
-	return f
-}
-
 // coversEnvironment reports whether the report is about the environment with an id.
 func (e *examination) coversEnvironment(id string) bool {
 	return e.Environment == nil || strings.EqualFold(ui.NameFromID(id), e.Environment.Name)
@@ -99,7 +73,7 @@ func (e *examination) checkExpiring(ctx context.Context) error {
 
 // announceExpiry warns of an entry on its last day. Where data is not kept, that is a note, because scripts there delete data all the time.
 func (e *examination) announceExpiry(entry arm.DeletedResource) {
-	awaited := slices.ContainsFunc(e.missingData, func(d arm.MissingData) bool { return d.Entry == entry.Name })
+	awaited := slices.ContainsFunc(e.listed, func(f arm.Finding) bool { return f.Entry == entry.Name })
 	switch f := expiryFinding(entry, awaited); {
 	case e.Namespace != "" && entry.Owner != nil && entry.Owner.Namespace != e.Namespace:
 	case entry.Expiring:

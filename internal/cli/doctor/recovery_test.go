@@ -42,7 +42,7 @@ func TestExpiringDataIsAWarningOnlyWhereDataIsKept(t *testing.T) {
 }
 
 func TestNobodyIsToldToLetTheOnlyDataOfADatabaseExpire(t *testing.T) {
-	e := &examination{missingData: []arm.MissingData{{Entry: "0123"}}}
+	e := &examination{listed: []arm.Finding{{Entry: "0123"}}}
 	e.announceExpiry(arm.DeletedResource{Name: "0123", Expiring: true})
 	if text := e.report.Findings[0].NextStep; strings.Contains(text, "purge") || !strings.Contains(text, "radial recovery undelete 0123") {
 		t.Errorf("got %q, want only the undeletion", text)

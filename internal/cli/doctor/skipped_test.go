@@ -38,7 +38,7 @@ func TestEachCheckThatCannotReadIsNamed(t *testing.T) {
 	plane, cluster := servertest.Start(t), serveOnlyRecipes(t)
 	plane.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		switch path.Base(r.URL.Path) {
-		case "pause", "missing", "deploymentStacks", "database":
+		case "pause", "findings", "deploymentStacks", "database":
 			w.WriteHeader(http.StatusForbidden)
 		case "deletedResources":
 			fmt.Fprint(w, `{"value": [], "unreachable": ["edge"]}`)
@@ -61,7 +61,7 @@ func TestEachCheckThatCannotReadIsNamed(t *testing.T) {
 
 	for _, check := range []string{
 		"PVCs", "PodDisruptionBudgets", "start scripts", "bucket of the store", "layout of the installation", "teams", "disks of databases",
-		"pause", "deleted servers and PVCs", "stacks and services", sourcesCheck,
+		"pause", "findings of the server", "stacks and services", sourcesCheck,
 	} {
 		if !slices.Contains(report.Skipped, Skipped{Check: check, Cause: forbidden}) {
 			t.Errorf("the check %q is not named as forbidden", check)

@@ -25,7 +25,7 @@ func Subject(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 	sources := whySources(f, k)
 	explanation, err := explainOrLeftover(ctx, f, sources, id)
 	if f.Connection != nil && err == nil {
-		if err := addWaits(ctx, f.Connection.API, id, &explanation); err != nil {
+		if err := addWaits(ctx, f.Connection.API, &explanation); err != nil {
 			skip(&explanation, "whether it waits for an approval or for a paused server", err)
 		}
 	}
@@ -46,18 +46,14 @@ func skip(e *arm.Explanation, what string, err error) {
 	}
 }
 
-// addWaits adds the pending deletions, the waiting plans and the pause. It reads each despite an error, because a paused server may have
-// lost the user's roles.
-func addWaits(ctx context.Context, api *client.Client, id core.ID, e *arm.Explanation) error {
-	pending, pendingErr := api.PendingDeletions(ctx)
-	diagnose.AddPendingDeletions(e, id, pending)
-
+// addWaits adds the waiting plans and the pause. It reads each despite an error, because a paused server may have lost the user's roles.
+func addWaits(ctx context.Context, api *client.Client, e *arm.Explanation) error {
 	waiting, plansErr := waitingPlans(ctx, api)
 	diagnose.AddWaiting(e, waiting)
 
 	pause, pauseErr := api.Pause(ctx)
 	diagnose.AddPause(e, pause)
-	return cmp.Or(pendingErr, plansErr, pauseErr)
+	return cmp.Or(plansErr, pauseErr)
 }
 
 // explainOrLeftover explains a subject, or the resource that it has left if it is a Recipe that does not exist.
@@ -85,10 +81,10 @@ func leftBy(ctx context.Context, f *cmdutil.Factory, missing arm.Cause) (_ core.
 		return core.ID{}, false
 	}
 
-	pending, _ := cp.API.PendingDeletions(ctx) // The Recipe is then reported as missing.
-	for _, d := range pending {
-		if d.Owner.Namespace == missing.Namespace && d.Owner.Name == missing.Name {
-			id, err := core.ParseID(d.ResourceID)
+	pending, _ := cp.API.Findings(ctx, arm.SourcePendingDeletions) // The Recipe is then reported as missing.
+	for _, d := range pending.Value {
+		if d.Subject.Owner.Namespace == missing.Namespace && d.Subject.Owner.Name == missing.Name {
+			id, err := core.ParseID(d.Subject.ID)
 			return id, err == nil
 		}
 	}

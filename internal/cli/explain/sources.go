@@ -40,7 +40,7 @@ func whySources(f *cmdutil.Factory, k *cmdutil.KubernetesFlags) diagnose.Sources
 		}
 		return cluster.Target(""), nil
 	})
-	return diagnose.Sources{Plane: p, Delegate: p.explain, MissingData: p.missingData, Kubeconfig: kubeconfig}
+	return diagnose.Sources{Plane: p, Delegate: p.explain, Findings: p.findings, Kubeconfig: kubeconfig}
 }
 
 // remotePlane implements [diagnose.Plane] with the API. If no control plane is selected, every method returns err.
@@ -102,9 +102,9 @@ func (p *remotePlane) explain(ctx context.Context, id core.ID) (e arm.Explanatio
 	return p.api.Explain(ctx, id)
 }
 
-func (p *remotePlane) missingData(ctx context.Context, id core.ID) ([]arm.MissingData, error) {
+func (p *remotePlane) findings(ctx context.Context, source string, subjects ...core.ID) (arm.FindingList, error) {
 	if p.err != nil {
-		return nil, p.err
+		return arm.FindingList{}, p.err
 	}
-	return p.api.MissingData(ctx, id)
+	return p.api.Findings(ctx, source, subjects...)
 }

@@ -42,10 +42,10 @@ func (d *decision) judgeSignIn(a activity, job *batchv1.Job, r Runs) {
 			switch ended.ExitCode {
 			case exitTokenRefused:
 				d.report(a.failed, fmt.Sprintf("the last %s has failed: the token of the ServiceAccount %s was refused", a.noun, account),
-					fmt.Sprintf("let its IAM role trust this cluster's issuer and system:serviceaccount:%s:%s", job.Namespace, account))
+					step{text: fmt.Sprintf("let its IAM role trust this cluster's issuer and system:serviceaccount:%s:%s", job.Namespace, account)})
 			case exitNoToken:
 				d.report(a.failed, fmt.Sprintf("the last %s has failed: the ServiceAccount %s has no IAM role", a.noun, account),
-					fmt.Sprintf("run kubectl -n %s annotate serviceaccount %s eks.amazonaws.com/role-arn=ARN", job.Namespace, account))
+					suggest("run ", fmt.Sprintf("kubectl -n %s annotate serviceaccount %s eks.amazonaws.com/role-arn=ARN", job.Namespace, account)))
 			}
 		}
 	}

@@ -139,15 +139,16 @@ func (d *decision) judgeArchive(p Parts, a Archive, previous arm.BackupStatus) {
 
 	if meta.IsStatusConditionFalse(a.Cluster.Status.Conditions, "ContinuousArchiving") {
 		d.report(radapp.ReasonArchivingFailed, "archiving the write-ahead log fails, so no backup has the newest changes, and the disk fills",
-			"check "+a.credentials()+", and read the condition ContinuousArchiving: "+kubectl("describe", p.Cluster))
+			suggest("check "+a.credentials()+", and read the condition ContinuousArchiving: ", kubectl("describe", p.Cluster)))
 	}
 	if a.Cluster.hasFailedBackup() || window.LastFailure.After(window.LastSuccess.Time) {
-		d.report(backingUp.failed, "the last backup has failed", "check "+a.credentials()+", and read the error: "+
-			"kubectl -n "+a.Cluster.Namespace+" get backups.postgresql.cnpg.io; then run radial backup create")
+		command := "kubectl -n " + a.Cluster.Namespace + " get backups.postgresql.cnpg.io"
+		d.report(backingUp.failed, "the last backup has failed",
+			step{"check " + a.credentials() + ", and read the error: " + command + "; then run radial backup create", command})
 	}
 	if store != "" && d.status.LastBackup.IsZero() {
 		d.report(radapp.ReasonNoBaseBackup, "the archive has no base backup yet, so nothing can be recovered from it",
-			"unless a backup is running, run radial backup create")
+			suggest("unless a backup is running, run ", "radial backup create"))
 	}
 	if !p.ScheduledBackup.IsZero() {
 		d.judgeScheduledBackup(p, a)
@@ -161,7 +162,7 @@ func (d *decision) judgeScheduledBackup(p Parts, a Archive) {
 	case s.Spec.Suspend:
 		d.reportSuspended(backingUp, p.ScheduledBackup)
 	case s.Spec.Method == "plugin" && len(p.ObjectStores) > 0 && a.ObjectStore == nil:
-		d.reportStopped(backingUp, describe(p.Cluster)+" no longer uses its archive", "revert that change with radial drift repair")
+		d.reportStopped(backingUp, describe(p.Cluster)+" no longer uses its archive", suggest("revert that change with ", "radial drift repair"))
 	default:
 		d.judgeTimetable(backingUp, timetable{
 			id: p.ScheduledBackup, parser: operatorParser, schedule: s.Spec.Schedule,

@@ -49,7 +49,7 @@ func (d *decision) judgeServer(o Objects, previous arm.BackupStatus) {
 	d.status.LastProof = d.judgeRuns(proving, o.Parts.Proofs, o.Proofs, d.recorded(o, radapp.AnnotationLastProof), previous.LastProof)
 
 	if failed := d.recorded(o, radapp.AnnotationFailedProof); !failed.IsZero() && !failed.Before(d.status.LastProof) {
-		d.report(proving.failed, "the last "+proving.noun+" has failed", "run radial backup verify to see why")
+		d.report(proving.failed, "the last "+proving.noun+" has failed", step{"run radial backup verify to see why", "radial backup verify"})
 	}
 }
 
@@ -82,12 +82,13 @@ func (d *decision) judgeRuns(a activity, id core.ID, r Runs, manual, previous ti
 		d.reportSuspended(a, id)
 	}
 	if r.MissingSecret != "" {
-		d.reportStopped(a, "the Secret "+r.MissingSecret+" does not exist", "create that Secret in namespace "+r.CronJob.Namespace)
+		d.reportStopped(a, "the Secret "+r.MissingSecret+" does not exist", step{text: "create that Secret in namespace " + r.CronJob.Namespace})
 		d.recheckAt(d.now.Add(secretInterval))
 	}
 
 	if r.MissingAccount {
-		d.reportStopped(a, "the ServiceAccount "+r.account()+" does not exist", "create that ServiceAccount in namespace "+r.CronJob.Namespace)
+		d.reportStopped(a, "the ServiceAccount "+r.account()+" does not exist",
+			step{text: "create that ServiceAccount in namespace " + r.CronJob.Namespace})
 		d.recheckAt(d.now.Add(secretInterval))
 	}
 
@@ -102,7 +103,7 @@ func (d *decision) judgeRuns(a activity, id core.ID, r Runs, manual, previous ti
 	if job, failed := r.lastWith(batchv1.JobFailed); job != nil && !failed.Before(last) {
 		d.judgeSignIn(a, job, r)
 		d.report(a.failed, "the last "+a.noun+" has failed",
-			fmt.Sprintf("read its log: kubectl -n %s logs job/%s --all-containers --ignore-errors", r.CronJob.Namespace, job.Name))
+			suggest("read its log: ", fmt.Sprintf("kubectl -n %s logs job/%s --all-containers --ignore-errors", r.CronJob.Namespace, job.Name)))
 	}
 
 	for _, job := range unfinished {
@@ -130,7 +131,7 @@ func (d *decision) judgeStart(a activity, job *batchv1.Job, pods []corev1.Pod) {
 	d.recheckAt(d.now.Add(max(age/2, minPodInterval)))
 	report := func(cause string) {
 		d.report(a.failed, fmt.Sprintf("a %s fails to start: the pod of Job %s %s", a.noun, job.Name, cause),
-			fmt.Sprintf("read the events: kubectl -n %s events --types=Warning", job.Namespace))
+			suggest("read the events: ", "kubectl -n "+job.Namespace+" events --types=Warning"))
 	}
 
 	started := false

@@ -63,8 +63,8 @@ func (d *decision) judgeRemoval(p Parts, previous arm.BackupStatus) {
 
 	d.status.ScheduleRemoved = removed
 	d.report(radapp.ReasonBackupScheduleRemoved, "the schedule of backups was removed at "+removed.Format(time.RFC3339),
-		"set the parameter backupSchedule again, in the Recipe or with radial recipe rollout; "+
-			"if manual backups are enough, run radial backup create")
+		step{text: "set the parameter backupSchedule again, in the Recipe or with radial recipe rollout; " +
+			"if manual backups are enough, run radial backup create"})
 }
 
 // removalTime returns when a database was first seen without the schedule that it had, or zero.
@@ -91,25 +91,32 @@ func Unreadable(p Parts, previous arm.BackupStatus, now time.Time) arm.BackupSta
 }
 
 // report sets the problem, unless an earlier and thus worse one is set.
-func (d *decision) report(reason, message, nextStep string) {
-	d.status.Problem = cmp.Or(d.status.Problem, arm.BackupProblem{Reason: reason, Message: message, NextStep: nextStep})
+func (d *decision) report(reason, message string, next step) {
+	problem := arm.BackupProblem{Reason: reason, Message: message, NextStep: next.text, Command: next.command}
+	d.status.Problem = cmp.Or(d.status.Problem, problem)
 }
 
-func (d *decision) reportStopped(a activity, cause, nextStep string) {
-	d.report(a.stopped, "no "+a.noun+" can run, because "+cause, nextStep)
+// step says what to do about a problem. command is empty if it has none that can be run as it is.
+type step struct{ text, command string }
+
+// suggest returns a step that ends with a command.
+func suggest(introduction, command string) step { return step{introduction + command, command} }
+
+func (d *decision) reportStopped(a activity, cause string, next step) {
+	d.report(a.stopped, "no "+a.noun+" can run, because "+cause, next)
 }
 
 func (d *decision) reportDeleted(a activity, id core.ID) {
 	if d.rebuilt {
 		d.reportStopped(a, "the cluster is new, and the recipe has not run in it yet",
-			"sync the chart, and then run radial backup restore --all (docs/operate/lost-cluster.md)")
+			step{text: "sync the chart, and then run radial backup restore --all (docs/operate/lost-cluster.md)"})
 		return
 	}
-	d.reportStopped(a, describe(id)+" does not exist", "create it again with radial drift repair")
+	d.reportStopped(a, describe(id)+" does not exist", suggest("create it again with ", "radial drift repair"))
 }
 
 func (d *decision) reportSuspended(a activity, id core.ID) {
-	d.reportStopped(a, describe(id)+" is suspended", "run "+kubectl("patch", id)+` --type merge -p '{"spec":{"suspend":false}}'`)
+	d.reportStopped(a, describe(id)+" is suspended", suggest("run ", kubectl("patch", id)+` --type merge -p '{"spec":{"suspend":false}}'`))
 }
 
 func (d *decision) recheckAt(t time.Time) {
@@ -141,7 +148,7 @@ func (t timetable) next(after time.Time) time.Time {
 func (d *decision) judgeTimetable(a activity, t timetable) {
 	due := t.next(t.since)
 	if due.IsZero() {
-		d.reportStopped(a, "the schedule of "+describe(t.id)+" never fires", "correct the schedule")
+		d.reportStopped(a, "the schedule of "+describe(t.id)+" never fires", step{text: "correct the schedule"})
 		return
 	}
 
@@ -154,7 +161,7 @@ func (d *decision) judgeTimetable(a activity, t timetable) {
 		return
 	}
 	d.report(a.overdue, fmt.Sprintf("a %s is overdue: the one of %s %s", a.noun, due.Format(time.RFC3339), state),
-		"read the events: "+kubectl("describe", t.id))
+		suggest("read the events: ", kubectl("describe", t.id)))
 }
 
 // latest returns the later of two times in UTC, in which statuses can be compared.

@@ -59,7 +59,7 @@ func (d *decision) judgeSidecars(a activity, job *batchv1.Job, pods []corev1.Pod
 		runs := slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.State.Running != nil })
 		if metav1.IsControlledBy(&pod, job) && runs && OutcomeBesideSidecar(job, &pod) != nil {
 			d.report(a.failed, fmt.Sprintf("a %s cannot end: the sidecar %s keeps the pod of Job %s running", a.noun, sidecars, job.Name),
-				NativeSidecarAdvice+", and delete that Job")
+				step{text: NativeSidecarAdvice + ", and delete that Job"})
 		}
 	}
 }

@@ -143,13 +143,32 @@ func (c Claim) NextStep(owner core.ID) string {
 		return "check that another instance is ready and is the primary, and then delete pod " + c.Pod + ", which its operator replaces. " +
 			"If it is the only instance, add one first"
 	case Replica:
-		return "it is a replica: check that the other pods are ready, and then run `kubectl -n " + c.Namespace + " delete pod " + c.Pod +
+		return "it is a replica: check that the other pods are ready, and then run `" + c.Command(owner) +
 			"`, whose replacement copies their data"
 	case Namespace:
 		return "that cannot be canceled: when the namespace is gone, create it again, and undelete its data from `radial recovery list`"
 	}
-	return fmt.Sprintf("do not delete the pod, but run `radial recovery undelete %s -g %s`, which restarts the database with its data",
-		owner.Name(), owner.Group())
+	return "do not delete the pod, but run `" + c.Command(owner) + "`, which restarts the database with its data"
+}
+
+// Command returns the command of [Claim.NextStep], or "" if it has none.
+func (c Claim) Command(owner core.ID) string {
+	switch c.Case {
+	case Database:
+		return "radial recovery undelete " + owner.Name() + " -g " + owner.Group()
+	case Replica:
+		return "kubectl -n " + c.Namespace + " delete pod " + c.Pod
+	}
+	return ""
+}
+
+// Summarize says what has happened to some PVCs, of which there is at least one.
+func Summarize(claims []Claim) string {
+	first, others := claims[0], ""
+	if len(claims) > 1 {
+		others = fmt.Sprintf(" (and %d more)", len(claims)-1)
+	}
+	return fmt.Sprintf("PVC %s/%s%s %s", first.Namespace, first.Name, others, first.Cause())
 }
 
 // Describe returns one message for some PVCs of an owner, with the next step for the first. It is empty if there are none.
@@ -157,11 +176,6 @@ func Describe(owner core.ID, claims []Claim) string {
 	if len(claims) == 0 {
 		return ""
 	}
-
-	first, others := claims[0], ""
-	if len(claims) > 1 {
-		others = fmt.Sprintf(" (and %d more)", len(claims)-1)
-	}
-	step := first.NextStep(owner)
-	return fmt.Sprintf("PVC %s/%s%s %s. %s%s", first.Namespace, first.Name, others, first.Cause(), strings.ToUpper(step[:1]), step[1:])
+	step := claims[0].NextStep(owner)
+	return Summarize(claims) + ". " + strings.ToUpper(step[:1]) + step[1:]
 }

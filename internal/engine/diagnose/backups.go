@@ -43,15 +43,12 @@ func withBackups(all, more []arm.ResourceBackups) []arm.ResourceBackups {
 	return all[:min(len(all), maxBackups)]
 }
 
-// BackupsText formats the backups of some resources for a terminal, as one paragraph for each.
+// BackupsText formats the last backups of some resources for a terminal. It leaves out those with a problem, which is a finding.
 func BackupsText(all []arm.ResourceBackups) string {
 	var text strings.Builder
 	for _, b := range all {
-		id, _ := core.ParseID(b.ResourceID) // The server has written it.
-		if b.Status.HasProblem() {
-			fmt.Fprintf(&text, "\nWarning: the backups of %s have a problem: %s (%s)\n  To mend it, %s\n",
-				id.Name(), b.Status.Summary(), b.Status.Problem.Reason, b.Status.Problem.NextStep)
-		} else {
+		if !b.Status.HasProblem() {
+			id, _ := core.ParseID(b.ResourceID) // The server has written it.
 			fmt.Fprintf(&text, "\nBackups of %s: %s\n", id.Name(), b.Status.Summary())
 		}
 	}
@@ -72,7 +69,7 @@ func (q *inquiry) withoutSideWork(r *arm.Resource, outputs []*link, provisioned 
 
 		forBackups := provisioned && backupstate.ServesOnlyBackups(ids[i], ids)
 		switch {
-		case forBackups && arm.BackupStatusOf(r).HasProblem(): // That is the warning.
+		case forBackups && arm.BackupStatusOf(r).HasProblem(): // That is a finding.
 		case forBackups, l.Reason == reasonJobNotReady:
 			warning := l.Cause
 			if root := l.root(); root != l {

@@ -20,13 +20,15 @@ const (
 
 // RepresentedBy returns the workload or the Recipe for which Radial keeps a resource. It is zero if there is none, or none any longer.
 func RepresentedBy(r *arm.Resource) arm.Owner {
-	if r.Owner == nil || r.Tags[radapp.TagRetained] != "" {
-		return arm.Owner{}
-	}
-	if r.Owner.Kind != "Recipe" && workload.KindNamed(r.Owner.Kind) == nil {
+	if r.Owner == nil || r.Tags[radapp.TagRetained] != "" || !standsForResource(*r.Owner) {
 		return arm.Owner{}
 	}
 	return *r.Owner
+}
+
+// standsForResource reports whether users know the resource of an owner as that Kubernetes object.
+func standsForResource(o arm.Owner) bool {
+	return o.Kind == "Recipe" || workload.KindNamed(o.Kind) != nil
 }
 
 // causeOf returns a cause that names a resource.

@@ -44,9 +44,9 @@ func (q *inquiry) examineOperated(ctx context.Context, p path, l link) *link {
 	observed, _, _ := unstructured.NestedMap(o.Object, "status")
 	if generation, _, _ := unstructured.NestedInt64(observed, "observedGeneration"); generation != o.GetGeneration() {
 		operator := link{Cause: arm.Cause{Kind: "Operator", Name: "radial-operator"}}
-		return l.because(ReasonNotReconciled, "the operator has not processed its latest change", operator.fails("OperatorInactive",
-			"it has not reported on the change", "if this lasts longer than a few seconds, check that the operator runs: kubectl -n "+
-				v1alpha1.PlatformNamespace+" get pods"))
+		return l.because(ReasonNotReconciled, "the operator has not processed its latest change", operator.failsWith("OperatorInactive",
+			"it has not reported on the change", suggest("if this lasts longer than a few seconds, check that the operator runs: ",
+				"kubectl -n "+v1alpha1.PlatformNamespace+" get pods")))
 	}
 	own := lifecycle(l, observed)
 	if own.ready || own.Reason == string(v1alpha1.LifecyclePaused) {

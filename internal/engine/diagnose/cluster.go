@@ -169,16 +169,18 @@ func (q *inquiry) delegate(ctx context.Context, l link, id core.ID, err error) *
 	for _, what := range e.Skipped {
 		q.skip(what)
 	}
-	q.noteAbandoned(e.Abandoned)
+	q.noteDelegated(id, e.Findings)
 	q.noteWarnings(e.Warnings)
 	q.noteBackups(e.Backups...)
-	first := &link{Cause: e.Chain[0], ready: e.Ready, operation: e.Operation, events: e.Events, drift: e.Drift}
+	first := &link{Cause: e.Chain[0], ready: e.Ready, operation: e.Operation, events: e.Events}
 	first.possibleCauses = e.PossibleCauses
 	first.stopped = e.Ready && first.Message == messageStopped
 	for _, c := range e.Chain[1:] {
 		first.root().cause = &link{Cause: c}
 	}
-	first.root().nextStep = e.NextStep
+	root := first.root()
+	root.nextStep = advice{e.NextStep, e.Commands}
+	root.plans, root.rollout = e.Plans, e.Rollout
 	return first
 }
 

@@ -17,11 +17,12 @@ import (
 )
 
 const (
-	runDoctor         = "run radial doctor"
 	readOperationLog  = "find its operation with radial operation list, and read radial operation logs OPERATION"
 	correctAnnotation = "correct the annotation in the workload's manifest (docs/reference/kinds/deployment.md)"
 	allowGrant        = "ask the environment's Owner to make the change that the message names, or remove the role from the connection"
 )
+
+var askDoctor = suggest("run ", "radial doctor")
 
 // Reasons of an object that waits for a controller.
 const (
@@ -90,21 +91,37 @@ var nextSteps = map[string]string{
 	radapp.ConditionContainersNotConnected: "list the containers that need the data in " + radapp.AnnotationContainers + " of the next Job",
 }
 
+// nextCommands has the commands of some of the [nextSteps].
+var nextCommands = map[string][]string{
+	radapp.ReasonTypeNotFound:        {"radial resource-type list"},
+	radapp.ReasonEnvironmentNotFound: {"radial env list"},
+	radapp.ReasonRecipeNotFound:      {"radial recipe list"},
+	radapp.ReasonPredecessorNotFound: {"radial recovery list"},
+	radapp.ReasonUndeletionRefused:   {"radial recovery list"},
+}
+
 // NextStep returns what to do about a condition of a Recipe or a workload.
-func NextStep(reason string, o Object) string { return cmp.Or(nextSteps[reason], o.readEvents()) }
+func NextStep(reason string, o Object) string { return adviceFor(reason, o).text }
+
+func adviceFor(reason string, o Object) advice {
+	if nextSteps[reason] == "" {
+		return o.readEvents()
+	}
+	return advice{nextSteps[reason], nextCommands[reason]}
+}
 
 // conditionProblem turns a false Ready condition into a chain. environment is the one that the object requests.
 func conditionProblem(l link, c metav1.Condition, environment string) *link {
-	next := NextStep(c.Reason, objectOf(l.Cause))
+	next := adviceFor(c.Reason, objectOf(l.Cause))
 	switch c.Reason {
 	case radapp.ReasonEnvironmentNotFound:
 		missing := link{Cause: arm.Cause{Kind: "Environment", Name: cmp.Or(strings.TrimSpace(environment), "default")}}
-		return l.because(c.Reason, c.Message, missing.fails(c.Reason, "it does not exist", next))
+		return l.because(c.Reason, c.Message, missing.failsWith(c.Reason, "it does not exist", next))
 	case radapp.ReasonServerUnavailable:
 		server := link{Cause: arm.Cause{Kind: "Server", Name: "radial-server"}}
-		return l.because(c.Reason, "the controller cannot use the server", server.fails(c.Reason, c.Message, runDoctor))
+		return l.because(c.Reason, "the controller cannot use the server", server.failsWith(c.Reason, c.Message, askDoctor))
 	}
-	return l.fails(c.Reason, c.Message, next)
+	return l.failsWith(c.Reason, c.Message, next)
 }
 
 // notReconciled describes an object that waits for the controller.
@@ -114,8 +131,8 @@ func notReconciled(l link, m metav1.Object) *link {
 
 func inactiveController(since time.Time) *link {
 	controller := link{Cause: arm.Cause{Kind: "Controller", Name: "radial-controller"}}
-	return controller.fails("ControllerInactive", fmt.Sprintf("the change has waited %s for it", age(since)),
-		"if this lasts longer than a few seconds, the controller is stopped or overloaded: "+runDoctor)
+	return controller.failsWith("ControllerInactive", fmt.Sprintf("the change has waited %s for it", age(since)),
+		askDoctor.after("if this lasts longer than a few seconds, the controller is stopped or overloaded: "))
 }
 
 // deleting describes an object whose deletion has begun.

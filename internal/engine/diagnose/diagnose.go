@@ -79,8 +79,8 @@ type Sources struct {
 	PossibleCauses func(ctx context.Context, id core.ID) ([]arm.Cause, error)
 	// Rollout returns the unfinished rollout that has changed a resource, or nil. Without it, Delegate is asked.
 	Rollout func(ctx context.Context, id core.ID) (*arm.RolloutRef, error)
-	// MissingData, if set, returns what [arm.MissingPath] has for a resource.
-	MissingData func(ctx context.Context, id core.ID) ([]arm.MissingData, error)
+	// Findings, if set, returns the findings of some subjects. Unless source is empty, it asks only that one.
+	Findings func(ctx context.Context, source string, subjects ...core.ID) (arm.FindingList, error)
 	// ServiceCluster is the name of the cluster that runs services. It defaults to [core.LocalCluster].
 	ServiceCluster string
 }
@@ -100,7 +100,10 @@ type link struct {
 	// unscheduled is when the subject, a pod that fits no node, began to wait.
 	unscheduled time.Time
 	// nextStep matters only in the last link of a chain.
-	nextStep  string
+	nextStep advice
+	// plans and rollout are what the next step already tells of, if the delegate has written it.
+	plans     []string
+	rollout   *arm.RolloutRef
 	operation *arm.Operation
 	// object is the source of the link's events. events are those that the delegate has returned.
 	object *object
@@ -108,8 +111,8 @@ type link struct {
 	cause  *link
 	// resource is the subject, or the resource that it is paired with. It may be nil.
 	resource *arm.Resource
-	// drift and possibleCauses are what the delegate has returned.
-	drift, possibleCauses []arm.Cause
+	// possibleCauses are what the delegate has returned.
+	possibleCauses []arm.Cause
 	// unexplained means that the subject is a workload with a symptom for which no radapp.io/connection- accounts. used then has the
 	// states of the targets of its radapp.io/uses-.
 	unexplained bool
@@ -144,6 +147,11 @@ func (l link) isStopped() *link {
 
 // fails returns a copy of l that is a root cause.
 func (l link) fails(reason, message, nextStep string) *link {
+	return l.failsWith(reason, message, advice{text: nextStep})
+}
+
+// failsWith is [link.fails] for a next step with a command.
+func (l link) failsWith(reason, message string, nextStep advice) *link {
 	l.Reason, l.Message, l.nextStep = reason, message, nextStep
 	return &l
 }
@@ -179,11 +187,13 @@ type inquiry struct {
 
 	mu sync.Mutex // guards the fields below
 	// reads holds a function that returns the result of each request, so that no request is sent twice.
-	reads     map[string]func() (any, error)
-	skipped   []string
-	abandoned []arm.Cause
-	warnings  []arm.Cause
-	backups   []arm.ResourceBackups
+	reads    map[string]func() (any, error)
+	skipped  []string
+	warnings []arm.Cause
+	backups  []arm.ResourceBackups
+	// subjects holds the examined resources by key, and delegated the findings that the delegate has returned.
+	subjects  map[string]core.ID
+	delegated []arm.Finding
 	// visits holds the examinations by key, and visited counts them.
 	visits  map[string][]*visit
 	visited int
@@ -194,7 +204,7 @@ type inquiry struct {
 func newInquiry(ctx context.Context, s Sources, timeout time.Duration) *inquiry {
 	return &inquiry{
 		Sources: s, timeout: timeout, slots: make(chan struct{}, parallelReads), budget: budget.Part(ctx, budget.Limits{Items: maxReferences}),
-		reads: map[string]func() (any, error){}, visits: map[string][]*visit{},
+		reads: map[string]func() (any, error){}, visits: map[string][]*visit{}, subjects: map[string]core.ID{},
 	}
 }
 
@@ -220,16 +230,21 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 	}
 	q.checkLink(ctx, first)
 	q.noteBypasses(ctx, first)
-	out := arm.Explanation{Ready: first.ready, Events: q.chainEvents(ctx, first), Drift: driftIn(first), Abandoned: q.abandoned}
+	root := first.root()
+	out := arm.Explanation{Ready: first.ready, Events: q.chainEvents(ctx, first), NextStep: bound(root.nextStep.text), Plans: root.plans}
 	for l := first; l != nil; l = l.cause {
-		out.Chain, out.NextStep, out.Operation = append(out.Chain, boundCause(l.Cause)), bound(l.nextStep), cmp.Or(l.operation, out.Operation)
+		out.Chain, out.Operation = append(out.Chain, boundCause(l.Cause)), cmp.Or(l.operation, out.Operation)
+	}
+	for _, command := range root.nextStep.commands {
+		out.Commands = append(out.Commands, bound(command))
 	}
 	for _, fact := range cloudFacts(first.resource) {
 		out.Cloud = append(out.Cloud, boundCause(fact))
 	}
 	q.addRollout(ctx, &out, first)
 	out.PossibleCauses = q.possibleCauses(ctx, first)
-	out.Warnings, out.Backups = q.warnings, q.backups
+	out.Findings = q.gatherFindings(ctx)
+	out.Warnings, out.Backups = q.warningsBeside(out.Findings), q.backups
 	slices.Sort(q.skipped)
 	out.Skipped = q.skipped
 	if more := len(out.Skipped) - maxSkipped; more > 0 {
@@ -313,7 +328,7 @@ func (q *inquiry) unknown(l link, err error) *link {
 	} else {
 		q.skip(Describe(l.Cause) + ": " + err.Error())
 	}
-	return l.fails("NotExamined", err.Error(), runDoctor)
+	return l.failsWith("NotExamined", err.Error(), askDoctor)
 }
 
 func (q *inquiry) skip(what string) {

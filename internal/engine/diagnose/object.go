@@ -121,7 +121,8 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	case failing && resource.failing() && resource.Reason != ReasonNotFound:
 		return l.leavesToResource(ready.Reason, "", note, resource)
 	case reason == radapp.ReasonProvisioningFailed && refusedAsInvalid(r):
-		return l.fails(reason, ready.Message, "correct the Recipe; radial resource-type show "+typeOf(r)+" lists its valid parameters")
+		return l.failsWith(reason, ready.Message,
+			suggest("correct the Recipe; ", "radial resource-type show "+typeOf(r)).followedBy(" lists its valid parameters"))
 	case failing:
 		return conditionProblem(l, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 	case resource.failing():
@@ -238,16 +239,16 @@ func examineService(l link) *link {
 // examineConditions judges an object of any kind by its conditions. It quotes their reasons but not their messages,
 // because other controllers may put anything there.
 func examineConditions(l link) *link {
-	message, step := "its controller has not reported it as ready", "read its status: "+objectOf(l.Cause).Kubectl("describe")
+	message, step := "its controller has not reported it as ready", suggest("read its status: ", objectOf(l.Cause).Kubectl("describe"))
 	switch result, err := readiness.Of(l.object.Unstructured); {
 	case err != nil:
 		message = "its status cannot be interpreted"
 	case result.Status == status.CurrentStatus:
 		return l.isReady("it exists and reports no problem")
 	case result.Message == readiness.Unanswered:
-		message, step = "it is "+result.Message, "check that the operator of "+l.Kind+" runs, and "+step
+		message, step = "it is "+result.Message, step.after("check that the operator of "+l.Kind+" runs, and ")
 	case len(result.Conditions) > 0 && result.Conditions[0].Reason != "":
 		message = fmt.Sprintf("it is %s with the reason %s", strings.ToLower(string(result.Conditions[0].Type)), result.Conditions[0].Reason)
 	}
-	return l.fails("ObjectNotReady", message, step)
+	return l.failsWith("ObjectNotReady", message, step)
 }

@@ -8,5 +8,6 @@ import (
 func AddPause(e *arm.Explanation, pause arm.Pause) {
 	if pause.Paused {
 		e.NextStep = pause.Message + ": " + arm.PauseNextStep
+		e.Commands, e.Plans = []string{arm.PauseCommand}, nil
 	}
 }

@@ -16,13 +16,18 @@ import (
 // target, or if they list its deletion.
 func AddWaiting(e *arm.Explanation, waiting []arm.Plan) {
 	for _, p := range waiting {
-		warnsOfIt := slices.ContainsFunc(e.Warnings, func(c arm.Cause) bool { return strings.Contains(c.Message, p.Name) })
-		if step := waitingStep(e.Chain, p); step != "" && !warnsOfIt && !strings.Contains(e.NextStep, p.Name) {
-			if e.NextStep != "" && !strings.HasSuffix(e.NextStep, ".") && !strings.HasSuffix(e.NextStep, "?") {
-				e.NextStep += "."
-			}
-			e.NextStep = strings.TrimSpace(fmt.Sprintf("%s %s waits for approval: see `radial plan show %s`.", e.NextStep, step, p.Name))
+		step := waitingStep(e.Chain, p)
+		isKnown := slices.Contains(e.Plans, p.Name) || slices.ContainsFunc(e.Findings, func(f arm.Finding) bool { return f.Plan == p.Name })
+		if step == "" || isKnown {
+			continue
 		}
+
+		if e.NextStep != "" && !strings.HasSuffix(e.NextStep, ".") && !strings.HasSuffix(e.NextStep, "?") {
+			e.NextStep += "."
+		}
+		show := "radial plan show " + p.Name
+		e.NextStep = strings.TrimSpace(fmt.Sprintf("%s %s waits for approval: see `%s`.", e.NextStep, step, show))
+		e.Commands, e.Plans = append(e.Commands, show), append(e.Plans, p.Name)
 	}
 }
 

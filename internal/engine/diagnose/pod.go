@@ -25,8 +25,9 @@ func podObject(pod *corev1.Pod) Object {
 	return Object{Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name}
 }
 
-func readLog(pod *corev1.Pod, container string) string {
-	return "read its log: " + podObject(pod).Kubectl("logs") + " -c " + container
+func readLog(pod *corev1.Pod, container string, flags ...string) advice {
+	words := append([]string{podObject(pod).Kubectl("logs"), "-c", container}, flags...)
+	return suggest("read its log: ", strings.Join(words, " "))
 }
 
 // podsOf lists the pods that a workload owns.
@@ -94,8 +95,8 @@ func (q *inquiry) examinePod(ctx context.Context, o *object) *link {
 	case isPodReady(pod):
 		return l.isReady("its phase is " + string(pod.Status.Phase))
 	case pod.Status.Phase == corev1.PodFailed && pod.Status.Reason != "":
-		return l.fails(pod.Status.Reason, cmp.Or(quote(pod.Status.Reason, pod.Status.Message), "its node has stopped it"),
-			"check its resource requests and its node: "+podObject(pod).Kubectl("describe"))
+		return l.failsWith(pod.Status.Reason, cmp.Or(quote(pod.Status.Reason, pod.Status.Message), "its node has stopped it"),
+			suggest("check its resource requests and its node: ", podObject(pod).Kubectl("describe")))
 	}
 	switch p := workload.ProblemOf(o.Unstructured); {
 	case p == nil:
@@ -117,31 +118,31 @@ func (q *inquiry) examineContainer(ctx context.Context, l link, pod *corev1.Pod,
 		return l.fails(string(workload.ReasonOutOfMemory), container+" was killed because it ran out of memory",
 			"raise resources.limits.memory of "+container+", or reduce its use of memory")
 	case p.Reason == workload.ReasonExited:
-		return l.fails(reason, p.String(), readLog(pod, p.Container))
+		return l.failsWith(reason, p.String(), readLog(pod, p.Container))
 	case crashing && p.ExitReason == "StartError":
-		return l.fails(string(p.ExitReason), "the command of "+container+" cannot be run",
-			"check the container's command against its image: "+podObject(pod).Kubectl("describe"))
+		return l.failsWith(string(p.ExitReason), "the command of "+container+" cannot be run",
+			suggest("check the container's command against its image: ", podObject(pod).Kubectl("describe")))
 	case crashing:
 		message := fmt.Sprintf("%s keeps crashing (exit code %d, %d restarts)", container, p.ExitCode, p.Restarts)
 		if e := q.latestEvent(ctx, l.object, "Killing"); e != nil && strings.Contains(e.Message, "probe") {
 			return l.because(reason, message, failedProbe(l.object, pod, e.Message))
 		}
-		return l.fails(reason, message, readLog(pod, p.Container)+" --previous")
+		return l.failsWith(reason, message, readLog(pod, p.Container, "--previous"))
 	case p.CannotPull():
-		return l.fails(reason, container+" cannot pull its image "+p.Image,
-			"check the image name and the pull secrets: "+podObject(pod).Kubectl("describe"))
+		return l.failsWith(reason, container+" cannot pull its image "+p.Image,
+			suggest("check the image name and the pull secrets: ", podObject(pod).Kubectl("describe")))
 	case detail != "":
 		if writer := q.awaitedSecret(ctx, l.object, p.Detail); writer != nil {
 			return l.because(reason, container+" cannot start: "+detail, writer)
 		}
 		return l.fails(reason, container+" cannot start: "+detail, "provide what the message names, or correct the pod template")
 	}
-	return l.fails(reason, container+" cannot start: "+reason, podObject(pod).readEvents())
+	return l.failsWith(reason, container+" cannot start: "+reason, podObject(pod).readEvents())
 }
 
 func failedProbe(o *object, pod *corev1.Pod, message string) *link {
-	return eventLink(o).fails(reasonProbe, cmp.Or(message, "a probe fails"),
-		"check the probe's port, path and delay, and read the log: "+podObject(pod).Kubectl("logs"))
+	return eventLink(o).failsWith(reasonProbe, cmp.Or(message, "a probe fails"),
+		suggest("check the probe's port, path and delay, and read the log: ", podObject(pod).Kubectl("logs")))
 }
 
 // unschedulable leads to a claim that is not bound, if the pod has one.
@@ -159,11 +160,11 @@ func (q *inquiry) unschedulable(ctx context.Context, l link, pod *corev1.Pod, p 
 	detail, next := quote("FailedScheduling", p.Detail), podObject(pod).readEvents()
 	switch {
 	case strings.Contains(detail, "Insufficient"):
-		next = "lower the pod's resource requests, or add capacity to the cluster"
+		next = advice{text: "lower the pod's resource requests, or add capacity to the cluster"}
 	case strings.Contains(detail, "affinity") || strings.Contains(detail, "taint"):
-		next = "correct the pod's node selector, affinity or tolerations, or add a node that matches them"
+		next = advice{text: "correct the pod's node selector, affinity or tolerations, or add a node that matches them"}
 	}
-	return l.fails(reason, strings.TrimSuffix(message+": "+detail, ": "), next)
+	return l.failsWith(reason, strings.TrimSuffix(message+": "+detail, ": "), next)
 }
 
 // unreadyPod explains a pod whose containers report no problem, by its gates and its events.
@@ -176,7 +177,8 @@ func (q *inquiry) unreadyPod(ctx context.Context, l link, pod *corev1.Pod) *link
 	if pod.Status.Phase != corev1.PodRunning {
 		e := q.latestEvent(ctx, l.object, "FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox", "Pulling", "Started")
 		if e == nil || e.Type != corev1.EventTypeWarning {
-			return l.fails(reasonStarting, "it has been starting for "+age(pod.CreationTimestamp.Time).String(), "wait; if this lasts, "+describe)
+			return l.failsWith(reasonStarting, "it has been starting for "+age(pod.CreationTimestamp.Time).String(),
+				describe.after("wait; if this lasts, "))
 		}
 		if name, ok := q.createdConfigMap(ctx, l.object, e.Message); ok {
 			return l.fails(reasonStarting, "it has waited for ConfigMap "+name+", which exists now", "wait; the node tries again within two minutes")
@@ -185,9 +187,9 @@ func (q *inquiry) unreadyPod(ctx context.Context, l link, pod *corev1.Pod) *link
 			return l.because(reasonStarting, "it cannot start: "+e.Message, writer)
 		}
 		if e.Message != "" {
-			describe = "provide what the message names, or correct the pod template"
+			describe = advice{text: "provide what the message names, or correct the pod template"}
 		}
-		return l.because(reasonStarting, "it cannot start", eventLink(l.object).fails(e.Reason,
+		return l.because(reasonStarting, "it cannot start", eventLink(l.object).failsWith(e.Reason,
 			cmp.Or(e.Message, "the node cannot prepare the pod's volumes or network"), describe))
 	}
 	for _, c := range pod.Status.ContainerStatuses {
@@ -198,7 +200,7 @@ func (q *inquiry) unreadyPod(ctx context.Context, l link, pod *corev1.Pod) *link
 		if e := q.latestEvent(ctx, l.object, "Unhealthy"); e != nil {
 			return l.because(reasonNotReady, message, failedProbe(l.object, pod, e.Message))
 		}
-		return l.fails(reasonNotReady, message, readLog(pod, c.Name))
+		return l.failsWith(reasonNotReady, message, readLog(pod, c.Name))
 	}
 	for _, gate := range pod.Spec.ReadinessGates {
 		if podCondition(pod, gate.ConditionType).Status != corev1.ConditionTrue {
@@ -206,8 +208,8 @@ func (q *inquiry) unreadyPod(ctx context.Context, l link, pod *corev1.Pod) *link
 				"check the controller that sets this condition")
 		}
 	}
-	return l.fails("NodeNotReady", "its containers were ready, but node "+pod.Spec.NodeName+" no longer reports on them",
-		"check the node: kubectl describe node/"+pod.Spec.NodeName)
+	return l.failsWith("NodeNotReady", "its containers were ready, but node "+pod.Spec.NodeName+" no longer reports on them",
+		suggest("check the node: ", "kubectl describe node/"+pod.Spec.NodeName))
 }
 
 // createdConfigMap returns the ConfigMap that a pod's event calls missing, and whether it has been created since.

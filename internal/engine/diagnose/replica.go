@@ -33,8 +33,9 @@ func adviseRebuild(w *workload.Workload, pods []*object, l *link) {
 		}
 	}
 	if len(objects) > 0 {
-		l.root().nextStep = "if its log shows that it cannot follow " + primary + ", and that pod has your data, rebuild the replica: " +
-			"kubectl -n " + replica.Namespace + " delete " + strings.Join(objects, " ") + " pod/" + replica.Name
+		rebuild := "kubectl -n " + replica.Namespace + " delete " + strings.Join(objects, " ") + " pod/" + replica.Name
+		l.root().nextStep = suggest(
+			"if its log shows that it cannot follow "+primary+", and that pod has your data, rebuild the replica: ", rebuild)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/reference"
 	steps "github.com/radial-project/radial/internal/core/step"
@@ -69,9 +70,7 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 		l.operation = &operations[0]
 	}
 	l.Cause, l.resource = causeOf(r), r
-	q.noteAbandoned(abandonedBy(id, r))
-	q.noteWarnings(warningsOf(r))
-	q.noteWarnings(pendingDeletionOf(r))
+	q.noteSubject(id)
 	q.noteBackups(arm.ResourceBackups{ResourceID: r.ID, Status: arm.BackupStatusOf(r)})
 	state := core.State(core.StringAt(r.Properties, "provisioningState"))
 	if state != core.StateSucceeded && hasType(id, typeBucket, typeCredential) {
@@ -79,15 +78,11 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 	}
 	all := q.examineParts(ctx, p, id, r)
 	all.outputs = q.withoutSideWork(r, all.outputs, state == core.StateSucceeded)
-	lost := q.findMissingData(ctx, id, all)
 	if state != core.StateSucceeded && state != "" {
-		if lost != nil {
-			q.noteWarnings([]arm.Cause{missingDataWarning(*lost)})
-		}
 		return q.explainState(ctx, l, r, operations, all)
 	}
-	if lost != nil {
-		return l.fails(lost.Reason, lost.Message, lost.NextStep)
+	if lost := q.findMissingData(ctx, id, all); lost != nil {
+		return l.failsWith(lost.Reason, lost.Summary, adviceOf(*lost))
 	}
 	return explainProvisioned(l, id, r, all)
 }
@@ -104,7 +99,7 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 		all.dependencies = each(q, edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
 		all.dependencies = append(all.dependencies, q.examineURLs(ctx, p, id, r)...)
 	}, func() {
-		if r.Owner != nil && !isPendingDeletion(r) {
+		if r.Owner != nil && r.Tags[radapp.TagPendingDeletion] == "" { // The Recipe of a pending deletion has gone.
 			all.owner = q.follow(ctx, p, workload.OwnerID(core.Owner(*r.Owner)))
 		}
 	})
@@ -239,8 +234,9 @@ func (q *inquiry) explainState(ctx context.Context, l link, r *arm.Resource, ope
 		return l.because(state, message, running.fails("OperationQueued", progress,
 			"if this lasts, check that the server's workers run and are not overloaded (docs/concepts/overview.md#when-an-operation-stays-queued)"))
 	}
-	return l.because(state, message, running.fails("OperationRunning", progress,
-		"wait for it with radial wait operation/"+op.Name+", or stop it with radial operation cancel "+op.Name))
+	wait, cancel := "radial wait operation/"+op.Name, "radial operation cancel "+op.Name
+	next := advice{"wait for it with " + wait + ", or stop it with " + cancel, []string{wait, cancel}}
+	return l.because(state, message, running.failsWith("OperationRunning", progress, next))
 }
 
 // environmentChanged reports whether the environment of a resource is known to have been written after an operation started.
@@ -260,19 +256,19 @@ func (q *inquiry) environmentChanged(ctx context.Context, r *arm.Resource, op ar
 }
 
 // retryStep returns what to do about a failed operation whose cause is gone.
-func retryStep(op arm.Operation, managed bool) string {
+func retryStep(op arm.Operation, managed bool) advice {
 	if managed {
-		return "wait for Radial to retry"
+		return advice{text: "wait for Radial to retry"}
 	}
 	if strings.Contains(strings.ToLower(op.ResourceID), "/providers/microsoft.resources/deployment") { // Their inputs are not retained.
-		return "repeat the command"
+		return advice{text: "repeat the command"}
 	}
-	return "run radial operation retry " + op.Name
+	return suggest("run ", "radial operation retry "+op.Name)
 }
 
 // restartStep returns how to make a running operation start again.
 func restartStep(op arm.Operation, managed bool) string {
-	return "run radial operation cancel " + op.Name + " and then " + retryStep(op, managed)
+	return "run radial operation cancel " + op.Name + " and then " + retryStep(op, managed).text
 }
 
 // existing omits the outputs that are planned but not yet created.
@@ -312,19 +308,20 @@ func failedOperation(op arm.Operation, all parts, outdated bool) *link {
 		inner = &inner.Details[0]
 	}
 	l := operationLink(op)
-	root := l.fails(inner.Code, inner.Message, errorStep(core.Code(inner.Code), op, all.isRetried(op)))
+	root := l.failsWith(inner.Code, inner.Message, errorStep(core.Code(inner.Code), op, all.isRetried(op)))
 	has := func(info string) bool {
 		return slices.ContainsFunc(inner.AdditionalInfo, func(i arm.ErrorInfo) bool { return i.Type == info })
 	}
 	switch object := all.byName[step]; {
 	case has(extension.InfoFieldConflict): // A retry would fail in the same way.
-		root.nextStep = "see the manual change with radial drift; then put it into your files, or overwrite it as the message says"
+		root.nextStep = suggest("see the manual change with ", "radial drift").
+			followedBy("; then put it into your files, or overwrite it as the message says")
 	case has(extension.InfoImmutable) && object != nil && object.Reason == ReasonNotFound:
 		root.Message = "it could not change an immutable field of " + Describe(object.Cause) + ", which has been deleted since"
 		root.nextStep = retryStep(op, all.isRetried(op))
 	case outdated:
-		root.nextStep = "the environment has changed since, so " + retryStep(op, false) + "; if it fails again, " +
-			cmp.Or(errorSteps[core.Code(inner.Code)], otherErrorStep)
+		root.nextStep = retryStep(op, false).after("the environment has changed since, so ").
+			followedBy("; if it fails again, " + cmp.Or(errorSteps[core.Code(inner.Code)], otherErrorStep))
 	}
 	first := root
 	if step != "" {
@@ -341,7 +338,7 @@ func failedOperation(op arm.Operation, all parts, outdated bool) *link {
 		if root.cause = firstFailing(existing(append([]*link{all.byName[step]}, all.outputs...))...); root.cause != nil {
 			root.Message = "its object did not become ready" // The error repeats what the following links say.
 			if outdated {
-				root.Message += "; the environment has changed since, and to use that change, " + retryStep(op, false)
+				root.Message += "; the environment has changed since, and to use that change, " + retryStep(op, false).text
 			}
 		}
 	}
@@ -378,14 +375,14 @@ var errorSteps = map[core.Code]string{
 const otherErrorStep = "remove the cause that the message names"
 
 // errorStep returns what to do about an error of an operation. The controller retries for the objects that it manages.
-func errorStep(code core.Code, op arm.Operation, managed bool) string {
+func errorStep(code core.Code, op arm.Operation, managed bool) advice {
 	return afterStep(cmp.Or(errorSteps[code], otherErrorStep), op, managed)
 }
 
 // afterStep appends to the advice in step how the operation is tried again: by Radial if it is managed, and otherwise by the user.
-func afterStep(step string, op arm.Operation, managed bool) string {
+func afterStep(step string, op arm.Operation, managed bool) advice {
 	if managed {
-		return step + "; Radial then retries"
+		return advice{text: step + "; Radial then retries"}
 	}
-	return step + ", and " + retryStep(op, false)
+	return retryStep(op, false).after(step + ", and ")
 }

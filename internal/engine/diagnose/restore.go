@@ -96,7 +96,9 @@ func (q *inquiry) awaitedRestore(ctx context.Context, o *object, pod *corev1.Pod
 			continue
 		}
 		l := q.waitsForRestore(r)
-		q.noteAbandoned([]arm.Cause{{ID: l.ID, Kind: l.Kind, Name: l.Name, Reason: radapp.ConditionDataAbandoned, Message: l.Message}})
+		warning := l.Cause
+		warning.ID, warning.Reason = r.Status.Resource, radapp.ConditionDataAbandoned
+		q.noteWarnings([]arm.Cause{warning})
 		if first == nil {
 			first = l
 		}

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
@@ -26,9 +27,10 @@ func (q *inquiry) addRollout(ctx context.Context, e *arm.Explanation, first *lin
 	if e.Rollout, err = q.askForRollout(ctx, r.ID); err != nil {
 		q.skip("the rollout of its recipe: " + err.Error())
 	}
-	if e.Rollout != nil {
+	if e.Rollout != nil && first.root().rollout == nil { // Otherwise the delegate has told of it.
 		strands := core.State(core.StringAt(r.Properties, "provisioningState")) != core.StateSucceeded
-		e.NextStep = withUndo(e.NextStep, *e.Rollout, r.Name, strands)
+		next := withUndo(advice{e.NextStep, e.Commands}, *e.Rollout, r.Name, strands)
+		e.NextStep, e.Commands = next.text, next.commands
 	}
 }
 
@@ -54,24 +56,22 @@ func (q *inquiry) askForRollout(ctx context.Context, resource string) (*arm.Roll
 
 // withUndo returns a next step that also names the rollout of a resource and its undo. The undo comes first if the rollout has stranded the
 // resource, because it is then the shortest way back.
-func withUndo(next string, r arm.RolloutRef, resource string, strands bool) string {
+func withUndo(next advice, r arm.RolloutRef, resource string, strands bool) advice {
 	recipeSet, _ := core.ParseID(r.RecipeSet) // The server has written it.
 	kind, flag := "environment", "--environment"
 	if !core.IsEnvironment(recipeSet.Type()) {
 		kind, flag = "recipe pack", "--pack"
 	}
-	undo := fmt.Sprintf("`radial recipe rollout undo %s --resource-type %s %s %s`", r.Name, r.ResourceType, flag, recipeSet.Name())
-	step := fmt.Sprintf("the unfinished rollout of recipe %q in %s %s has changed %s, and an Owner of that %[2]s undoes it with %[5]s.",
+	undo := fmt.Sprintf("radial recipe rollout undo %s --resource-type %s %s %s", r.Name, r.ResourceType, flag, recipeSet.Name())
+	step := fmt.Sprintf("the unfinished rollout of recipe %q in %s %s has changed %s, and an Owner of that %[2]s undoes it with `%[5]s`.",
 		r.Name, kind, recipeSet.Name(), resource, undo)
 
-	switch other := strings.TrimSuffix(next, "."); {
+	switch other := strings.TrimSuffix(next.text, "."); {
 	case other == "":
-		return step
-	case strings.Contains(other, undo): // The delegate has explained the end of the chain.
-		return next
+		return advice{step, []string{undo}}
 	case strands:
-		return step + " To keep the change, " + other + "."
+		return advice{step + " To keep the change, " + other + ".", slices.Concat([]string{undo}, next.commands)}
 	default:
-		return other + ". Note that " + step
+		return advice{other + ". Note that " + step, slices.Concat(next.commands, []string{undo})}
 	}
 }

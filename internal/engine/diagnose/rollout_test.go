@@ -23,7 +23,7 @@ func TestNextStepNamesTheRolloutAndItsUndoOnce(t *testing.T) {
 			RecipeRef: arm.RecipeRef{ResourceType: "Radius.Data/redisCaches", Name: "small"},
 			RecipeSet: core.GroupID("g").Resource(c.recipeSetType, "prod").String(),
 		}
-		if got := withUndo(withUndo("add a node", r, "db", c.strands), r, "db", c.strands); got != c.want {
+		if got := withUndo(advice{text: "add a node"}, r, "db", c.strands).text; got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -39,7 +39,7 @@ func (s *Survey) Rollout(ctx context.Context, w *workload.Workload) *RolloutProb
 	if first.ready {
 		return nil
 	}
-	p := &RolloutProblem{Reason: first.root().Reason, NextStep: bound(first.root().nextStep)}
+	p := &RolloutProblem{Reason: first.root().Reason, NextStep: bound(first.root().nextStep.text)}
 	var messages []string
 	for l := first; l != nil; l = l.cause {
 		if l != first && l.Kind != "Event" {

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
@@ -34,7 +35,7 @@ func (o Object) Kubectl(verb string) string {
 }
 
 // readEvents is the next step for a problem that has no better one.
-func (o Object) readEvents() string { return "read its events: " + o.Kubectl("describe") }
+func (o Object) readEvents() advice { return suggest("read its events: ", o.Kubectl("describe")) }
 
 // objectOf returns the subject of a link as its user knows it.
 func objectOf(c arm.Cause) Object {
@@ -100,22 +101,11 @@ func Details(e arm.Explanation) string {
 	for _, c := range e.PossibleCauses {
 		fmt.Fprintf(&b, "  - %s: %s\n", Describe(c), c.Message)
 	}
-	if len(e.Abandoned) > 0 {
-		b.WriteString("\nWarning: data was abandoned:\n")
-	}
-	for _, c := range e.Abandoned {
-		fmt.Fprintf(&b, "  - %s\n", c.Message)
-	}
+	b.WriteString(FindingsText(besideRootCause(e)))
 	for _, c := range e.Warnings {
 		fmt.Fprintf(&b, "\nWarning: %s: %s\n", Describe(c), c.Message)
 	}
 	b.WriteString(BackupsText(e.Backups))
-	if len(e.Drift) > 0 {
-		b.WriteString("\nChanged outside Radial (see radial drift):\n")
-	}
-	for _, c := range e.Drift {
-		fmt.Fprintf(&b, "  - %s: %s\n", Describe(c), c.Message)
-	}
 	if len(e.Cloud) > 0 {
 		b.WriteString("\nIn the cloud, as recorded:\n")
 	}
@@ -129,6 +119,13 @@ func Details(e arm.Explanation) string {
 		fmt.Fprintf(&b, "\nNext: %s\n", e.NextStep)
 	}
 	return b.String()
+}
+
+// besideRootCause returns the findings of an explanation without the one at which its chain ends.
+func besideRootCause(e arm.Explanation) []arm.Finding {
+	return slices.DeleteFunc(slices.Clone(e.Findings), func(f arm.Finding) bool {
+		return len(e.Chain) > 0 && isAbout(f, e.Chain[len(e.Chain)-1])
+	})
 }
 
 var urlCredentials = lazyregexp.New(`://[^/\s]*@`)

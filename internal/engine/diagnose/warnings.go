@@ -3,30 +3,12 @@ package diagnose
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core"
 )
 
 // maxWarnings limits the entries of [arm.Explanation.Warnings].
 const maxWarnings = 10
-
-// warningsOf returns what endangers the data of a resource, although it may be ready.
-func warningsOf(r *arm.Resource) (all []arm.Cause) {
-	for _, w := range []struct{ field, reason string }{
-		{"noVolume", radapp.ConditionNoVolume}, {"refused", radapp.ConditionChangeRefused}, {"recipeWarning", radapp.ConditionRecipeWarning},
-		{"pvcTerminating", radapp.ConditionPVCTerminating}, {"dataReturned", radapp.ConditionDataReturned},
-	} {
-		if message := core.StringAt(r.Properties, "status", w.field); message != "" {
-			c := causeOf(r)
-			c.Reason, c.Message = w.reason, message
-			all = append(all, c)
-		}
-	}
-	return all
-}
 
 // noteWarnings collects the warnings of everything that is examined, because what is ready appears in no chain.
 func (q *inquiry) noteWarnings(causes []arm.Cause) {
@@ -35,15 +17,11 @@ func (q *inquiry) noteWarnings(causes []arm.Cause) {
 	q.warnings = withWarnings(q.warnings, causes...)
 }
 
-// AddTerminating adds the deleted PVCs of the members of an application or an environment to its explanation.
-func AddTerminating(e *arm.Explanation, subject core.ID, all []arm.TerminatingData) {
-	for _, t := range all {
-		if strings.EqualFold(t.Application, subject.String()) || strings.EqualFold(t.Environment, subject.String()) {
-			id, _ := core.ParseID(t.ResourceID) // The server has written it.
-			c := arm.Cause{ID: t.ResourceID, Kind: id.Type(), Name: id.Name(), Reason: radapp.ConditionPVCTerminating, Message: t.Message}
-			e.Warnings = withWarnings(e.Warnings, c)
-		}
-	}
+// warningsBeside returns the collected warnings that no finding repeats.
+func (q *inquiry) warningsBeside(findings []arm.Finding) []arm.Cause {
+	return slices.DeleteFunc(slices.Clone(q.warnings), func(c arm.Cause) bool {
+		return slices.ContainsFunc(findings, func(f arm.Finding) bool { return isAbout(f, c) })
+	})
 }
 
 func withWarnings(all []arm.Cause, more ...arm.Cause) []arm.Cause {

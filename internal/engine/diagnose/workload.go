@@ -147,8 +147,11 @@ func (q *inquiry) examineConnection(ctx context.Context, p path, o *object, c wo
 }
 
 // CreateRecipe returns the next step for a connection to a Recipe that does not exist in a namespace.
-func CreateRecipe(namespace string) string {
-	return "create the Recipe, or correct the connection; kubectl -n " + namespace + " get recipes lists the existing ones"
+func CreateRecipe(namespace string) string { return createRecipe(namespace).text }
+
+func createRecipe(namespace string) advice {
+	return suggest("create the Recipe, or correct the connection; ", "kubectl -n "+namespace+" get recipes").
+		followedBy(" lists the existing ones")
 }
 
 // HeldPrefix returns the words that precede the reason why a workload is not released, if its rollout is held.
@@ -182,7 +185,7 @@ func adoptionProblem(l link, w *workload.Workload, a workload.Assessment, connec
 	}
 	problem := conditionProblem(l, c, cmp.Or(w.Intent.Environment, a.Status.Defaults.Environment))
 	if problem.Message = prefix + problem.Message; c.Reason == radapp.ReasonRecipeNotFound {
-		problem.nextStep = CreateRecipe(w.GetNamespace())
+		problem.nextStep = createRecipe(w.GetNamespace())
 	}
 	return problem
 }
@@ -200,7 +203,7 @@ func (q *inquiry) examineRollout(ctx context.Context, l link, w *workload.Worklo
 	case r.State == workload.Deleting:
 		return deleting(l, w)
 	case r.Reason == workload.ReasonHeld: // The condition gives the reason, so the pods are not read.
-		return l.fails(string(r.Reason), r.Message, runDoctor)
+		return l.failsWith(string(r.Reason), r.Message, askDoctor)
 	}
 	var pods []*unstructured.Unstructured
 	var pod, refusal *link
@@ -224,23 +227,28 @@ func (q *inquiry) examineRollout(ctx context.Context, l link, w *workload.Worklo
 	case pod != nil:
 		return l.because(reason, r.Message, pod)
 	}
-	return l.fails(string(r.Reason), r.Message, rolloutStep(w))
+	return l.failsWith(string(r.Reason), r.Message, rolloutStep(w))
 }
 
 // rolloutStep returns the next step for a workload whose pods show no cause.
-func rolloutStep(w *workload.Workload) string {
+func rolloutStep(w *workload.Workload) advice {
 	switch r, o := w.Rollout, ObjectOf(w); {
 	case r.State == workload.Failed:
-		return "run " + o.Kubectl("logs") + " and kubectl -n " + o.Namespace + " events --types=Warning"
+		logs, events := o.Kubectl("logs"), listWarnings(o.Namespace)
+		return advice{"run " + logs + " and " + events, []string{logs, events}}
 	case r.Reason == workload.ReasonPaused:
-		return "run " + o.Kubectl("rollout resume")
+		return suggest("run ", o.Kubectl("rollout resume"))
 	case r.Reason == workload.ReasonSuspended:
-		return "run " + o.Kubectl("patch") + ` -p '{"spec":{"suspend":false}}'`
+		return suggest("run ", o.Kubectl("patch")+` -p '{"spec":{"suspend":false}}'`)
 	case r.Reason == workload.ReasonJobRunning:
-		return "wait for it, or follow its log: " + o.Kubectl("logs -f")
+		return suggest("wait for it, or follow its log: ", o.Kubectl("logs -f"))
 	default:
-		return "wait for the rollout: " + o.Kubectl("rollout status")
+		return suggest("wait for the rollout: ", o.Kubectl("rollout status"))
 	}
+}
+
+func listWarnings(namespace string) string {
+	return "kubectl -n " + namespace + " events --types=Warning"
 }
 
 // examineLatestJob judges a CronJob by its latest Job, which may still be running.
@@ -277,6 +285,5 @@ func (q *inquiry) refusedPods(ctx context.Context, l link, r workload.Rollout) *
 			return eventLink(l.object).fails(known.reason, "its pods are rejected: "+message, known.nextStep)
 		}
 	}
-	return eventLink(l.object).fails(reason, "the API server rejects its pods",
-		"read the reason: kubectl -n "+l.Namespace+" events --types=Warning")
+	return eventLink(l.object).failsWith(reason, "the API server rejects its pods", suggest("read the reason: ", listWarnings(l.Namespace)))
 }

@@ -351,6 +351,9 @@ const InfoImmutable = "immutableField"
 // InfoFieldConflict is the type of the additional information by which an error says that another client has changed a field.
 const InfoFieldConflict = "fieldConflict"
 
+// InfoOwner is the type of the additional information by which a conflict names the id of the owner that an object already has.
+const InfoOwner = "owner"
+
 // Secrets holds the secret entries of a configuration by name, such as the kubeConfig of a UserOwned scope.
 // They arrive with a request and are never stored, logged or returned.
 type Secrets map[string]any

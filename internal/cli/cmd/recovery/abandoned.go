@@ -20,7 +20,8 @@ func abandoned(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "abandoned", Short: "List the switches from existing data to an empty database", Args: cobra.NoArgs,
 		Long: `List the resources and the connections that have switched from existing data to an empty database.
-A switch stays in the list until it is undone or acknowledged.`,
+A switch stays in the list until it is undone or acknowledged. The switches that are held, and so have
+abandoned nothing, are named below the list.`,
 		Annotations: cmdutil.Formats("name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
 			all, err := cp.API.Abandoned(ctx)
@@ -31,36 +32,50 @@ A switch stays in the list until it is undone or acknowledged.`,
 			if err != nil {
 				return err
 			}
-			all = slices.DeleteFunc(all, func(a arm.Abandonment) bool {
-				return !inNamespace(a.ResourceID) || !in.Allows(locate(arm.DeletedResource{ResourceID: a.ResourceID, Environment: a.Environment}))
-			})
-
-			t := ui.NewTable("MOVE", "RESOURCE", "ENVIRONMENT", "SINCE", "WHAT HAPPENED")
-			t.Empty = "No data is abandoned."
-			names := []string{}
-			for _, a := range all {
-				summary := a.Summary
-				if a.Held {
-					summary += "; its clients wait"
-				}
-				t.Add(a.Name, ui.NameAndType(a.ResourceID), environmentName(a.Environment), ui.FormatTime(a.Time), summary)
-				names = append(names, a.Name)
+			isElsewhere := func(a arm.Abandonment) bool {
+				// The resource of a held switch need not exist, so the switch itself names its namespace.
+				isInNamespace := inNamespace(a.ResourceID) || (a.Namespace != "" && a.Namespace == in.Namespace)
+				return !isInNamespace || !in.Allows(locate(arm.DeletedResource{ResourceID: a.ResourceID, Environment: a.Environment}))
 			}
-			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {
+			held, err := cp.API.HeldSwitches(ctx)
+			if err != nil {
 				return err
 			}
-
-			if hold := client.HoldAmong(all); hold.Held && !f.Term.PrintsData() {
-				f.Term.PrintLine("Clients wait until you run radial backup restore --all -e " + ui.NameFromID(hold.Environment) + ".")
-			}
-			if len(all) > 0 && !f.Term.PrintsData() {
-				f.Term.PrintLine("radial why RESOURCE names the way back. Accept a switch with radial recovery acknowledge MOVE.")
-			}
-			return nil
+			return showSwitches(f.Term, slices.DeleteFunc(all, isElsewhere), slices.DeleteFunc(held, isElsewhere))
 		}),
 	}
 	in.addFlags(f, c)
 	return c
+}
+
+func showSwitches(term *ui.Terminal, all, held []arm.Abandonment) error {
+	t := ui.NewTable("MOVE", "RESOURCE", "ENVIRONMENT", "SINCE", "WHAT HAPPENED")
+	t.Empty = "No data is abandoned."
+	names := []string{}
+	for _, a := range all {
+		summary := a.Summary
+		if a.Held {
+			summary += "; its clients wait"
+		}
+		t.Add(a.Name, ui.NameAndType(a.ResourceID), environmentName(a.Environment), ui.FormatTime(a.Time), summary)
+		names = append(names, a.Name)
+	}
+	if err := term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {
+		return err
+	}
+
+	if hold := client.HoldAmong(all); hold.Held && !term.PrintsData() {
+		term.PrintLine("Clients wait until you run radial backup restore --all -e " + ui.NameFromID(hold.Environment) + ".")
+	}
+	if len(all) > 0 && !term.PrintsData() {
+		term.PrintLine("radial why RESOURCE names the way back. Accept a switch with radial recovery acknowledge MOVE.")
+	}
+	for _, a := range held {
+		if !term.PrintsData() {
+			term.PrintLine(ui.Printable("Held: " + a.Message + "."))
+		}
+	}
+	return nil
 }
 
 // allSwitches returns the switches that are held, and then those that were made.

@@ -341,14 +341,14 @@ or Radial cannot tell which an operator needs, it lists them for you to choose w
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			in.skipsSpares, in.skipsDisplaced = len(volumes) == 0, true
 			var err error
-			if in.terminating, err = cp.API.Terminating(ctx); err != nil {
+			if in.terminating, err = listTerminating(ctx, cp); err != nil {
 				return err
 			}
 			inNamespace, err := cp.Names.Concerns(ctx, resolve.Filter{Namespace: in.Namespace})
 			if err != nil {
 				return err
 			}
-			in.terminating = slices.DeleteFunc(in.terminating, func(t arm.TerminatingData) bool { return !inNamespace(t.ResourceID) })
+			in.terminating = slices.DeleteFunc(in.terminating, func(t arm.Finding) bool { return !inNamespace(t.Subject.ID) })
 			e, err := in.find(ctx, cp, args)
 			if err != nil {
 				return err

@@ -13,10 +13,28 @@ import (
 )
 
 // terminating holds the databases that still run on deleted PVCs. Their volumes are in use, so the list of entries lacks them.
-type terminating []arm.TerminatingData
+type terminating []arm.Finding
 
-func entryOf(t arm.TerminatingData) arm.DeletedResource {
-	return arm.DeletedResource{Name: t.Entry, ResourceID: t.ResourceID, Environment: t.Environment, Exists: true}
+// listTerminating warns of a cluster that does not answer, because nothing can be undeleted there either. Any other gap is an error.
+func listTerminating(ctx context.Context, cp *cmdutil.ControlPlane) (terminating, error) {
+	list, err := cp.API.Findings(ctx, arm.SourceTerminatingPVCs)
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range list.Unanswered {
+		if u.Cluster == "" {
+			return nil, core.Errorf(core.CodeUnavailable, "cannot find out which databases run on deleted PVCs: %s", u.Message)
+		}
+		cp.Term.PrintLine(ui.Printable("Warning: databases that run on deleted PVCs may be left out: " + u.Message + "."))
+	}
+	return list.Value, nil
+}
+
+// describeTerminating says what has happened and what to do, in two sentences.
+func describeTerminating(t arm.Finding) string { return t.Summary + ". " + ui.Capitalize(t.NextStep) }
+
+func entryOf(t arm.Finding) arm.DeletedResource {
+	return arm.DeletedResource{Name: t.Entry, ResourceID: t.Subject.ID, Environment: t.Subject.Environment, Exists: true}
 }
 
 // addTo adds an entry for each database that an undeletion would restart.
@@ -31,22 +49,23 @@ func (all terminating) addTo(entries []arm.DeletedResource) []arm.DeletedResourc
 
 // restarts reports whether the undeletion of an entry restarts a database on the volumes that it has.
 func (all terminating) restarts(e arm.DeletedResource) bool {
-	return slices.ContainsFunc(all, func(t arm.TerminatingData) bool { return t.Entry == e.Name })
+	return slices.ContainsFunc(all, func(t arm.Finding) bool { return t.Entry == e.Name })
 }
 
 // outranks reports whether the name of an entry's resource means its running database instead of that entry.
 func (all terminating) outranks(e arm.DeletedResource) bool {
 	return !all.restarts(e) &&
-		slices.ContainsFunc(all, func(t arm.TerminatingData) bool {
-			return t.Entry != "" && strings.EqualFold(t.ResourceID, e.ResourceID)
+		slices.ContainsFunc(all, func(t arm.Finding) bool {
+			return t.Entry != "" && strings.EqualFold(t.Subject.ID, e.ResourceID)
 		})
 }
 
 // notFound returns the error for a name without an entry. It has the advice for a deleted PVC that no undeletion mends.
 func (s filter) notFound(ref resolve.Ref, restricted bool) error {
 	for _, t := range s.terminating {
-		if t.Entry == "" && ref.Matches(t.ResourceID) && s.Allows(locate(entryOf(t))) {
-			return core.Errorf(core.CodeNotFound, "%s has nothing to undelete, and was not restarted: %s", resourceOf(entryOf(t)), t.Message)
+		if t.Entry == "" && ref.Matches(t.Subject.ID) && s.Allows(locate(entryOf(t))) {
+			return core.Errorf(core.CodeNotFound, "%s has nothing to undelete, and was not restarted: %s",
+				resourceOf(entryOf(t)), describeTerminating(t))
 		}
 	}
 	if restricted {
@@ -57,10 +76,10 @@ func (s filter) notFound(ref resolve.Ref, restricted bool) error {
 
 // warnOfTerminating names the selected databases that run on deleted PVCs.
 func (s filter) warnOfTerminating(ctx context.Context, cp *cmdutil.ControlPlane) error {
-	all, err := cp.API.Terminating(ctx)
+	all, err := listTerminating(ctx, cp)
 	for _, t := range all {
 		if s.Allows(locate(entryOf(t))) {
-			cp.Term.PrintLine(ui.Printable("Warning: " + resourceOf(entryOf(t)) + ": " + t.Message + "."))
+			cp.Term.PrintLine(ui.Printable("Warning: " + resourceOf(entryOf(t)) + ": " + describeTerminating(t) + "."))
 		}
 	}
 	return err

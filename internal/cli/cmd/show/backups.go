@@ -18,8 +18,6 @@ func (s *summary) addBackups(ctx context.Context, api *client.Client, r *arm.Res
 		return err
 	}
 
-	s.AwaitedRestore = client.HoldAmong(client.AbandonedBy(r)).Message
-
 	// A database without any backups has no status, which is worth saying too.
 	status, parts := arm.BackupStatusOf(r), backupstate.Find(backupstate.OutputsOf(r))
 	if status != (arm.BackupStatus{}) || (len(parts.IDs()) > 0 && !parts.IsScheduled()) {
@@ -48,18 +46,4 @@ func (s summary) backupTimes() (backup, proof string) {
 		backup += " (no schedule)"
 	}
 	return backup, proof
-}
-
-func (s summary) restoreText() string {
-	if s.AwaitedRestore == "" {
-		return ""
-	}
-	return "\nWarning: " + s.AwaitedRestore + "\n"
-}
-
-func (s summary) backupsText() string {
-	if s.Backups != nil && s.Backups.HasProblem() {
-		return diagnose.BackupsText([]arm.ResourceBackups{{ResourceID: s.ID, Status: *s.Backups}})
-	}
-	return diagnose.BackupsText(s.MemberBackups)
 }

@@ -45,9 +45,9 @@ type summary struct {
 	// Backups is set for a database, and MemberBackups for an application or an environment.
 	Backups       *arm.BackupStatus     `json:"backups,omitempty"`
 	MemberBackups []arm.ResourceBackups `json:"memberBackups,omitempty"`
-	// AwaitedRestore says how a database whose clients wait gets its lost data back.
-	AwaitedRestore string    `json:"awaitedRestore,omitempty"`
-	Database       *database `json:"database,omitempty"`
+	// Findings are those of the subject and of its members.
+	Findings []arm.Finding `json:"findings,omitempty"`
+	Database *database     `json:"database,omitempty"`
 	// Databases is set for an application, and Revisions for an adopted Deployment.
 	Databases []memberDatabase `json:"databases,omitempty"`
 	Revisions []arm.Revision   `json:"revisions,omitempty"`
@@ -134,6 +134,7 @@ func summarize(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFla
 	}
 	first, root := e.Chain[0], e.Chain[len(e.Chain)-1]
 	s := summary{HealthReport: arm.HealthReport{ID: first.ID, Health: arm.HealthReady}, Name: first.Name, Type: first.Kind, Skipped: e.Skipped}
+	s.Findings = e.Findings
 	if !e.Ready {
 		s.Health, s.Reason = notReady, diagnose.Describe(root)+": "+root.Message
 	}
@@ -199,6 +200,7 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	if err := s.addBackups(ctx, cp.API, r.Resource); err != nil {
 		s.Skipped = append(s.Skipped, "its backups: "+err.Error())
 	}
+	s.addFindings(ctx, cp.API, id, holder)
 	s.addClients(ctx, cp.API, id)
 	s.isOverview = core.IsApplication(r.Type)
 	if s.isOverview {
@@ -216,6 +218,18 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	return s, ctx.Err()
 }
 
+// addFindings adds what needs attention in some subjects, and names what could not be asked.
+func (s *summary) addFindings(ctx context.Context, api *client.Client, subjects ...core.ID) {
+	list, err := api.Findings(ctx, "", subjects...)
+	if err != nil {
+		s.Skipped = append(s.Skipped, "what needs attention: "+err.Error())
+	}
+	s.Findings = list.Value
+	for _, u := range list.Unanswered {
+		s.Skipped = append(s.Skipped, diagnose.DescribeUnanswered(u))
+	}
+}
+
 // text formats a summary. That of an application is brief unless wide is set.
 func (s summary) text(wide bool) string {
 	s.HealthReport = ui.DatabaseHealth(s.HealthReport, s.server)
@@ -226,8 +240,8 @@ func (s summary) text(wide bool) string {
 	)
 	brief := s.isOverview && !wide
 	fields = slices.Concat(fields, s.overviewFields(), s.contentFields(), s.databaseFields(), s.clientFields())
-	return ui.Fields(fields...) + s.restoreText() + s.backupsText() + s.tablesText(brief) + s.revisionsText() + s.gapsText() +
-		bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
+	return ui.Fields(fields...) + diagnose.FindingsText(s.Findings) + diagnose.BackupsText(s.MemberBackups) + s.tablesText(brief) +
+		s.revisionsText() + s.gapsText() + bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
 }
 
 func bullets(title string, items []string) string {

@@ -93,13 +93,11 @@ func routeCases(operation string) []routeCase {
 	add("POST", withAnyRole, system+"/deletedResources/e/undelete", system+"/deletedResources/e/expunge", system+"/deletedResources/e/forget")
 	add("GET", withAnyRole, system+"/abandonedData")  // Its handler filters the resources.
 	add("GET", withAnyRole, system+"/backupStatuses") // So does this one.
-	add("GET", withAnyRole, system+"/pendingDeletions")
+	add("GET", withAnyRole, system+"/findings")       // Each source filters its own.
 	add("GET", shopWriters, system+"/planForecast?id="+shop+extenders+"db")
 	add("POST", shopWriters, system+"/abandonedData/a/acknowledge?id="+shop+extenders+"db")
 	add("POST", shopWriters, system+"/abandonedData/copied?id="+shop+extenders+"db")
-	add("GET", withAnyRole, system+"/recovery/placements")  // Its handler filters the resources.
-	add("GET", withAnyRole, system+"/recovery/terminating") // Its handler filters the resources.
-	add("GET", withAnyRole, system+"/recovery/missing")     // So does this one.
+	add("GET", withAnyRole, system+"/recovery/placements") // Its handler filters the resources.
 	add("GET", shopReaders, system+"/recovery/outlook?id="+shop+extenders+"db")
 	add("PUT PATCH", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")

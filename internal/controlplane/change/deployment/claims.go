@@ -107,7 +107,7 @@ func (c *claimingAPI) checkOwner(ctx context.Context, id core.ID) error {
 	}
 	if owner != "" {
 		return core.Errorf(core.CodeConflict, "%s belongs to %s: %s. Another application can have the same names in a group of its own (-g)",
-			id, owner, extension.AdviceForOwned(owner)).WithTarget(id.String())
+			id, owner, extension.AdviceForOwned(owner)).WithTarget(id.String()).WithInfo(extension.InfoOwner, owner)
 	}
 	return nil
 }

@@ -294,7 +294,9 @@ func TestExplanationOfAnEnvironmentHasTheDriftOfItsMembers(t *testing.T) {
 	f.provision(configMap("a", "one"))
 	f.patch(configMaps, "a", "editor", `{"data":{"key":"two"}}`)
 	f.await(db, `a/data/key "one">"two" by editor`)
-	if e, err := f.api.Explain(t.Context(), environment); err != nil || len(e.Drift) != 1 || !strings.Contains(e.Drift[0].Message, "editor") {
+	if e, err := f.api.Explain(t.Context(), environment); err != nil {
+		t.Fatal(err)
+	} else if len(e.Findings) != 1 || !strings.Contains(e.Findings[0].Summary, "editor") {
 		t.Errorf("got %+v and %v, want the drift of db", e, err)
 	}
 }

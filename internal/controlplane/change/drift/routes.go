@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/request/boundary"
 	"github.com/radial-project/radial/internal/controlplane/request/quota"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
@@ -88,16 +87,6 @@ func (s API) listDrift(w http.ResponseWriter, r *armhttp.Request) (err error) {
 	}
 	w.Header().Set("Cache-Control", "no-store")
 	return armhttp.WriteJSON(w, http.StatusOK, list)
-}
-
-// Explain adds the drift of its members to the explanation of an application or an environment, because they may all be ready.
-func (s API) Explain(ctx context.Context, id core.ID, e *wire.Explanation) error {
-	if !core.IsApplication(id.Type()) && !core.IsEnvironment(id.Type()) {
-		return nil
-	}
-	list, err := s.List(ctx, Question{Subject: id, Show: s.driftShower(ctx), Stopping: s.Stopping})
-	diagnose.AddDrift(e, list.Value)
-	return err
 }
 
 // checkDrift serves [wire.DriftCheckPath] and [wire.DriftRepairPath].

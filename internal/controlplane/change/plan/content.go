@@ -259,7 +259,10 @@ func (s *Service) addRows(ctx context.Context, c *content, v Preview) error {
 		if err != nil && !core.IsCode(err, core.CodeNotFound) {
 			return err
 		}
-		r := s.rowOf(ctx, c, stored, drafted)
+		r, err := s.rowOf(ctx, c, stored, drafted)
+		if err != nil {
+			return err
+		}
 		r.Estimated = slices.ContainsFunc(drafted.Uses, func(id core.ID) bool { return inexact[id.Key()] })
 		isPartial, named := partial[key]
 		unwritten := drafted.Unknown && (!named || maps.Equal(r.Before, r.After))
@@ -335,7 +338,7 @@ func followers(rows []preview.Row, changes []entry) map[string]bool {
 }
 
 // rowOf describes the change of one resource.
-func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, drafted preview.Row) row {
+func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, drafted preview.Row) (row, error) {
 	next := drafted.Resource
 	r := row{ID: next.ID, Deleted: drafted.Deleted, Stateless: s.o.Provider.DriverOf(next.ID).Stateless, next: next}
 	if r.application = next.Application; !stored.Application.IsZero() {
@@ -349,7 +352,11 @@ func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, d
 	}
 	r.Protects = levelOf(stored) == none && levelOf(next) != none
 	r.Unprovisioned = s.isUnprovisioned(ctx, stored)
-	if moves := abandonment.MadeBy(stored, next); len(moves) > 0 {
+	data, err := abandonment.Of(next)
+	if err != nil {
+		return r, err
+	}
+	if moves := data.MadeBy(stored, next); len(moves) > 0 {
 		r.Abandonment = r.describeAbandonment(moves[0])
 	}
 
@@ -362,7 +369,7 @@ func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, d
 	case !stored.Environment.IsZero() && !stored.Environment.Equal(next.Environment):
 		r.Destruction = fmt.Sprintf("moves %s out of environment %s", nameOf(next.ID), stored.Environment.Name())
 	}
-	return r
+	return r, nil
 }
 
 // addInputs records the resources with the given ids, and what the environments among them use. An implicit application has

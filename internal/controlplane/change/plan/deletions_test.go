@@ -142,11 +142,15 @@ func (p *pendingPlane) stored() core.Resource {
 func (p *pendingPlane) awaitPending(state string, earlier ...arm.Plan) (plan arm.Plan) {
 	p.Helper()
 	wait.For(p.T, "a pending deletion whose plan is "+state, func() error {
-		all, err := p.api.PendingDeletions(p.Context())
+		all, err := p.api.Findings(p.Context(), arm.SourcePendingDeletions)
 		p.must(err)
-		found := len(all) == 1 && all[0].PlanState == state && strings.Contains(all[0].Message, all[0].Plan)
+		found := len(all.Value) == 1 && strings.Contains(all.Value[0].Summary, all.Value[0].Plan)
 		if found {
-			plan.Name = all[0].Plan
+			plan = arm.Plan{}
+			if name := all.Value[0].Plan; name != "" {
+				plan, _ = p.api.Plan(p.Context(), name) // One that has just been deleted has no state.
+			}
+			found = plan.State == state
 		}
 		for _, other := range earlier {
 			found = found && plan.Name != other.Name

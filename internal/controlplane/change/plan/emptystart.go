@@ -20,8 +20,7 @@ import (
 const indexReplaced records.Index = "System.Resources/planReplacements"
 
 // withConsentedSwitch adds to the proposal of a write the switch that its run has the consent for, which no preview need show.
-func withConsentedSwitch(p Proposal, next core.Resource) Proposal {
-	data := abandonment.Of(next)
+func withConsentedSwitch(p Proposal, next core.Resource, data abandonment.State) Proposal {
 	summary := data.SummarizeConsented()
 	if summary == nil {
 		return p
@@ -122,7 +121,11 @@ func (s *Service) filledSince(ctx context.Context, r *record, now *content) (fou
 			if err != nil && !core.IsCode(err, core.CodeNotFound) {
 				return nil, err
 			}
-			if abandonment.Of(target).Replaced().After(r.CreatedAt) {
+			data, err := abandonment.Of(target)
+			if err != nil {
+				return nil, err
+			}
+			if data.Replaced().After(r.CreatedAt) {
 				found = append(found, differs(e.To, "%s has received data", nameOf(e.To)))
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/change/preview"
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
 	"github.com/radial-project/radial/internal/core"
@@ -154,7 +155,11 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 
 	switch {
 	case p.Kind == arm.PlanOfWrite:
-		p = withConsentedSwitch(p, next)
+		data, err := abandonment.Of(next)
+		if err != nil {
+			return Admission{}, err
+		}
+		p = withConsentedSwitch(p, next, data)
 	case p.Kind == arm.PlanOfDeletion && c.Delete.OwnerUID != "" && !c.Forgets:
 		var err error
 		if p.replacement, err = s.replacementOf(ctx, c.Stored); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/application"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/view/finding"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -22,11 +23,14 @@ import (
 // namespacesTimeout limits the time for which one list asks the clusters about namespaces, because a user waits for it.
 const namespacesTimeout = 2 * time.Second
 
-// PendingDeletions lists the pending deletions that the caller may read. It finds them by their resources, which outlast their plans.
-func (s *Service) PendingDeletions(ctx context.Context) ([]arm.PendingResourceDeletion, error) {
+// PendingDeletions implements [finding.Source].List. It finds them by their resources, which outlast their plans.
+func (s *Service) PendingDeletions(ctx context.Context, q finding.Query) ([]arm.Finding, error) {
 	ids, err := s.pending.Get(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if len(ids) == 0 { // This is usual, and saves reading the plans.
+		return nil, nil
 	}
 	byTarget, err := s.unattendedPlans(ctx)
 	if err != nil {
@@ -36,9 +40,9 @@ func (s *Service) PendingDeletions(ctx context.Context) ([]arm.PendingResourceDe
 	asking, cancel := context.WithTimeout(ctx, namespacesTimeout)
 	defer cancel()
 
-	all, visible := []arm.PendingResourceDeletion{}, auth.Viewer(ctx)
+	all, visible := []arm.Finding{}, auth.Viewer(ctx)
 	for _, key := range slices.Sorted(maps.Keys(ids)) {
-		if !visible(ids[key]) {
+		if !q.MayCover(ids[key]) || !visible(ids[key]) {
 			continue
 		}
 		r, _, err := s.o.Store.Get(ctx, ids[key])
@@ -77,58 +81,70 @@ func (s *Service) hasLostNamespace(ctx context.Context, r core.Resource) bool {
 }
 
 // describePending says what a pending deletion waits for. p is zero if it has no plan.
-func describePending(r core.Resource, p summary, wentWithNamespace bool) arm.PendingResourceDeletion {
-	d := arm.PendingResourceDeletion{
-		ResourceID: r.ID.String(), Application: r.Application.String(), Environment: r.Environment.String(), Owner: arm.Owner(r.Owner),
+func describePending(r core.Resource, p summary, wentWithNamespace bool) arm.Finding {
+	f := arm.Finding{
+		Subject: finding.SubjectOf(r), Reason: radapp.ReasonDeletionPending, Severity: arm.SeverityWarning, Time: abandonment.RetainedAt(r),
 	}
-	d.Since = abandonment.RetainedAt(r)
-	if d.UsedBy = r.Tags[radapp.TagUsedBy]; d.UsedBy != "" && !p.isOpen() && !wentWithNamespace {
-		d.Message, d.NextStep = describeUse(r)
-		return d
+	deleted := fmt.Sprintf("its Recipe %s/%s was deleted", r.Owner.Namespace, r.Owner.Name)
+
+	if users := r.Tags[radapp.TagUsedBy]; users != "" && !p.isOpen() && !wentWithNamespace {
+		f.Summary = deleted + ", and it keeps running for " + users
+		if until := r.Tags[radapp.TagUsedUntil]; until != "" {
+			f.Summary += ", at most until " + until
+		}
+		f.Command = forcedDeletion(r)
+		f.NextStep = "to keep it, roll back or apply the Recipe again; to delete it, remove what keeps it, or run `" + f.Command + "`"
+		return f
 	}
+
 	if !p.Deleted {
-		d.Plan, d.PlanState = p.Name, p.State
+		f.Plan = p.Name
 	}
-
-	verb, command := "delete", "radial resource delete "+r.ID.String()+" --force"
-	if p.Forgets {
-		verb, command = "forget", "radial resource forget "+r.ID.String()
-	}
-	state, step := "no plan to "+verb+" it is open", "run `"+command+"`, which asks for approval again"
-	askAgain := "have an approver run `radial plan delete " + p.Name + "`, which makes a new plan"
-	switch d.PlanState {
-	case arm.PlanWaiting:
-		state, step = "its deletion waits for the approval of plan "+p.Name, "have an approver run `radial plan approve "+p.Name+"`"
-	case arm.PlanRejected:
-		state, step = "plan "+p.Name+" was rejected", askAgain
-	case arm.PlanExpired:
-		state, step = "plan "+p.Name+" has expired", askAgain
-	case arm.PlanApproved:
-		state = "the server applies the approved plan " + p.Name + " only when it sees that no Recipe requests it"
-		step = "remove that Recipe, or check that the server reaches the cluster"
-	}
-
+	wait := waitOf(r, p)
+	f.Command = wait.command
 	if wentWithNamespace {
-		d.Message = fmt.Sprintf("its Recipe %s/%s was deleted with its namespace, and nothing of it runs any more. Radial still lists it "+
-			"because %s", r.Owner.Namespace, r.Owner.Name, state)
-		d.NextStep = fmt.Sprintf("to get its data back, create the namespace again, and have an Owner run `radial recovery undelete` for its "+
-			"deleted data in `radial recovery list`; to %s it, %s", verb, step)
-		return d
+		f.Summary = deleted + " with its namespace, and nothing of it runs any more. Radial still lists it because " + wait.cause
+		f.NextStep = "to get its data back, create the namespace again, and have an Owner run `radial recovery undelete` for its " +
+			"deleted data in `radial recovery list`; to " + wait.verb + " it, " + wait.step
+		return f
 	}
-	d.Message = fmt.Sprintf("its Recipe %s/%s was deleted, and it stays because %s", r.Owner.Namespace, r.Owner.Name, state)
-	d.NextStep = fmt.Sprintf("to keep it, roll back or apply the Recipe again; to %s it, %s", verb, step)
-	return d
+	f.Summary = deleted + ", and it stays because " + wait.cause
+	f.NextStep = "to keep it, roll back or apply the Recipe again; to " + wait.verb + " it, " + wait.step
+	return f
 }
 
-// describeUse says for whom a database outlives its Recipe, and how that ends.
-func describeUse(r core.Resource) (message, nextStep string) {
-	message = fmt.Sprintf("its Recipe %s/%s was deleted, and it keeps running for %s",
-		r.Owner.Namespace, r.Owner.Name, r.Tags[radapp.TagUsedBy])
-	if until := r.Tags[radapp.TagUsedUntil]; until != "" {
-		message += ", at most until " + until
+func forcedDeletion(r core.Resource) string {
+	return "radial resource delete " + r.ID.String() + " --force"
+}
+
+// approvalWait says why the plan of a pending deletion has not ended it, and how it does. verb is "delete" or "forget".
+type approvalWait struct{ verb, cause, step, command string }
+
+func waitOf(r core.Resource, p summary) approvalWait {
+	w := approvalWait{verb: "delete", command: forcedDeletion(r)}
+	if p.Forgets {
+		w.verb, w.command = "forget", "radial resource forget "+r.ID.String()
 	}
-	return message, "to keep it, roll back or apply the Recipe again; to delete it, remove what keeps it, or run `radial resource delete " +
-		r.ID.String() + " --force`"
+	w.cause, w.step = "no plan to "+w.verb+" it is open", "run `"+w.command+"`, which asks for approval again"
+	if p.Deleted {
+		return w
+	}
+
+	switch p.State {
+	case arm.PlanWaiting:
+		w.cause, w.command = "its deletion waits for the approval of plan "+p.Name, "radial plan approve "+p.Name
+		w.step = "have an approver run `" + w.command + "`"
+	case arm.PlanRejected, arm.PlanExpired:
+		w.cause, w.command = "plan "+p.Name+" has expired", "radial plan delete "+p.Name
+		if p.State == arm.PlanRejected {
+			w.cause = "plan " + p.Name + " was rejected"
+		}
+		w.step = "have an approver run `" + w.command + "`, which makes a new plan"
+	case arm.PlanApproved:
+		w.cause = "the server applies the approved plan " + p.Name + " only when it sees that no Recipe requests it"
+		w.step, w.command = "remove that Recipe, or check that the server reaches the cluster", ""
+	}
+	return w
 }
 
 // loadPending finds all pending deletions. Each is in an environment.

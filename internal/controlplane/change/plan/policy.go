@@ -114,7 +114,11 @@ func (s *Service) EnvironmentsOf(ctx context.Context, resources ...core.Resource
 		if isNew(r.Environment) {
 			found = append(found, r.Environment)
 		}
-		if origin := abandonment.Of(r).Origin(); origin != nil && isNew(origin.Environment) {
+		data, err := abandonment.Of(r)
+		if err != nil {
+			return nil, err
+		}
+		if origin := data.Origin(); origin != nil && isNew(origin.Environment) {
 			found = append(found, origin.Environment)
 		}
 	}

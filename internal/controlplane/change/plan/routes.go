@@ -41,7 +41,6 @@ func (s API) Routes(add func(pattern string, methods auth.Methods)) {
 		"GET":    auth.AnyRole.To(s.get).As(quota.LongPolls),
 		"DELETE": auth.AnyRole.To(s.delete).Within(boundary.Exempt),
 	})
-	add(armhttp.SystemPattern+"/pendingdeletions", auth.Methods{"GET": auth.AnyRole.To(s.listPending).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/planforecast", auth.Methods{"GET": auth.AtQuery("id", auth.Operate).To(s.forecast).As(quota.Evaluations)})
 	add(plans+"/{name}/approve", auth.Methods{"POST": auth.AnyRole.To(s.decide(true)).Within(boundary.Exempt)})
 	add(plans+"/{name}/reject", auth.Methods{"POST": auth.AnyRole.To(s.decide(false)).Within(boundary.Exempt)})
@@ -99,14 +98,6 @@ func (s API) list(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 	return respond(w, out)
-}
-
-func (s API) listPending(w http.ResponseWriter, r *armhttp.Request) error {
-	all, err := s.PendingDeletions(r.Context())
-	if err != nil {
-		return err
-	}
-	return respond(w, arm.PendingResourceDeletionList{Value: all})
 }
 
 // load reads the plan of a route, and charges its content to the request.

@@ -159,7 +159,10 @@ func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, 
 	if r.plan != nil {
 		planned = r.plan.content
 	}
-	now := s.rowOf(ctx, planned, c.Stored, preview.RowOf(c))
+	now, err := s.rowOf(ctx, planned, c.Stored, preview.RowOf(c))
+	if err != nil {
+		return err
+	}
 	destruction := cmp.Or(now.Destruction, now.Abandonment)
 	if err := r.checkApproved(concerned, now.changes(), destruction, "changes "+nameOf(now.ID)); err != nil || r.plan == nil {
 		return err

@@ -118,9 +118,13 @@ func (d *Draft) predictRow(ctx context.Context, row Row, depth int) (*draftRun, 
 	}
 	out.Row.Pending, out.Row.Resource.State = "", core.StateSucceeded
 
-	if len(abandonment.Of(row.Resource).Switches()) > 0 {
+	data, err := abandonment.Of(row.Resource)
+	if err != nil {
+		return nil, err
+	}
+	if len(data.Switches()) > 0 {
 		stored, _, _ := d.rows.reader.Get(ctx, row.Resource.ID) // A new resource has none, and the caller watches for outages.
-		out.Abandons = append(out.Abandons, abandonment.MadeBy(stored, row.Resource)...)
+		out.Abandons = append(out.Abandons, data.MadeBy(stored, row.Resource)...)
 	}
 	return v, nil
 }

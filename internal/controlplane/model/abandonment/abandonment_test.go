@@ -54,7 +54,7 @@ func TestSwitchesOfAResource(t *testing.T) {
 		for _, step := range strings.Split(c.history, ">") {
 			s = Next(s, RunSucceeded{Time: start, Stores: stores(step)})
 			status, _ := json.Marshal(map[string]State{"data": s})
-			s = Of(core.Resource{Status: status})
+			s = peerOf(core.Resource{Status: status}).Data
 		}
 		if len(s.switches) != c.want {
 			t.Errorf("%s: got %+v, want %d switches", name, s.switches, c.want)

@@ -114,8 +114,8 @@ func (h HeldSwitch) mayContinue() bool {
 }
 
 // SwitchedConnections returns the switches of connections that the last write of a resource makes.
-func SwitchedConnections(r core.Resource) []Switch {
-	return slices.DeleteFunc(Of(r).Switches(), func(sw Switch) bool {
+func (s State) SwitchedConnections(r core.Resource) []Switch {
+	return slices.DeleteFunc(s.Switches(), func(sw Switch) bool {
 		return sw.Connection == "" || !sw.Time.Equal(r.SystemData.LastModifiedAt)
 	})
 }

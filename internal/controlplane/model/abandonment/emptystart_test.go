@@ -99,12 +99,12 @@ func TestVacated(t *testing.T) {
 			}
 			var peers []Peer
 			for _, r := range c.peers {
-				peers = append(peers, PeerOf(r))
+				peers = append(peers, peerOf(r))
 			}
 
 			c.arrival.Created = releaseDay
 			var got []string
-			for _, p := range Vacated(next, c.arrival, predecessor, peers, releaseDay) {
+			for _, p := range Vacated(peerOf(next), c.arrival, predecessor, peers, releaseDay) {
 				got = append(got, p.Resource.Name())
 			}
 			if strings.Join(got, " ") != c.want {
@@ -115,7 +115,7 @@ func TestVacated(t *testing.T) {
 }
 
 func TestPredictDatabase(t *testing.T) {
-	used := Of(recipeResource("db"))
+	used := peerOf(recipeResource("db")).Data
 	moved, unused := used, used
 	moved.switches = []Switch{{Time: releaseDay.Add(-time.Hour), Database: "orders"}}
 	unused.unused, unused.since = true, releaseDay
@@ -172,10 +172,10 @@ func TestOnlyARecentUnapprovedLossIsReversed(t *testing.T) {
 }
 
 func TestAHoldNamesOnlyWaysThatWork(t *testing.T) {
-	orders, db := recipeResource("orders"), PeerOf(recipeResource("db"))
+	orders, db := recipeResource("orders"), peerOf(recipeResource("db"))
 	deleted := db
 	deleted.Stored = core.Resource{}
-	foreign := PeerOf(recipeResource("db", func(r *core.Resource, _ *State) { r.Application = databaseID("blog") }))
+	foreign := peerOf(recipeResource("db", func(r *core.Resource, _ *State) { r.Application = databaseID("blog") }))
 
 	for name, c := range map[string]struct {
 		held          HeldSwitch
@@ -185,7 +185,7 @@ func TestAHoldNamesOnlyWaysThatWork(t *testing.T) {
 		"after a deletion":      {HeldSwitch{Evidence: OtherResource, From: deleted}, "is in the recovery window", "keeps running"},
 		"another application":   {HeldSwitch{Evidence: OtherResource, From: foreign}, "revert the change", "continues"},
 		"a recreated namespace": {HeldSwitch{Evidence: DeletedNamespace, Detail: "3a5e"}, "`radial recovery undelete 3a5e`", "continues"},
-		"another database":      {HeldSwitch{Evidence: OwnData, From: PeerOf(orders)}, "revert the change", "continues"},
+		"another database":      {HeldSwitch{Evidence: OwnData, From: peerOf(orders)}, "revert the change", "continues"},
 	} {
 		c.held.Empty = orders
 		got := c.held.Message(orders.ID, orders)
@@ -206,11 +206,29 @@ func TestATokenNamesOneSwitchOfOneDatabase(t *testing.T) {
 		"replaced data":    func(h *HeldSwitch) { h.From.Data.replaced = releaseDay },
 		"another target":   func(h *HeldSwitch) { h.Empty = recipeResource("users") },
 	} {
-		h := HeldSwitch{Empty: recipeResource("orders"), From: PeerOf(recipeResource("db"))}
+		h := HeldSwitch{Empty: recipeResource("orders"), From: peerOf(recipeResource("db"))}
 		edit(&h)
 		if other, taken := tokens[h.Token()]; taken {
 			t.Errorf("%s has the token of %s", name, other)
 		}
 		tokens[h.Token()] = name
+	}
+}
+
+func peerOf(r core.Resource) Peer {
+	data, err := Of(r)
+	if err != nil {
+		panic(err)
+	}
+	return PeerOf(r, data)
+}
+
+func TestOnlyAnAbsentStateIsEmpty(t *testing.T) {
+	for status, isDamaged := range map[string]bool{
+		``: false, `{}`: false, `{"warning": "a"}`: false, `{"data": {"moves": 1}}`: true, `{"data": []}`: true, `{"data": {`: true,
+	} {
+		if _, err := Of(core.Resource{Status: json.RawMessage(status)}); (err != nil) != isDamaged {
+			t.Errorf("%s: got the error %v, want one: %t", status, err, isDamaged)
+		}
 	}
 }

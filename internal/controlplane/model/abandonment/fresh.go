@@ -29,11 +29,11 @@ type Release struct {
 func (s State) ReleaseName() string { return s.release }
 
 // ShortLived describes the data of a resource that is deleted now. It is nil unless that is known to be fresh and young.
-func ShortLived(r core.Resource, now time.Time) *Fresh {
+func (s State) ShortLived(r core.Resource, now time.Time) *Fresh {
 	if now.Sub(r.SystemData.CreatedAt) >= ShortLife {
 		return nil
 	}
-	return Of(r).fresh
+	return s.fresh
 }
 
 // noteFresh lets the data of a first run count as fresh, until [State.observe] finds that it came filled.

@@ -29,14 +29,14 @@ func reword(summary, verb string) string {
 // predicted returns a summary as a preview or a plan shows it.
 func predicted(summary string) string { return reword(summary, "switches") }
 
-// MadeBy describes the switches that a write adds to a resource.
-func MadeBy(stored, next core.Resource) (summaries []string) {
+// MadeBy describes the switches that a write adds to a resource. next is the new row, which has this state.
+func (s State) MadeBy(stored, next core.Resource) (summaries []string) {
 	written := next.SystemData.LastModifiedAt
 	if written.Equal(stored.SystemData.LastModifiedAt) {
 		return nil
 	}
 
-	for _, sw := range Of(next).switches {
+	for _, sw := range s.switches {
 		if sw.Time.Equal(written) {
 			summaries = append(summaries, predicted(sw.Summary))
 		}
@@ -61,61 +61,78 @@ func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
 
 // Shown returns a switch of a resource as the API shows it.
 func (sw Switch) Shown(r core.Resource) arm.Abandonment {
+	f := sw.Finding(r)
+	return arm.Abandonment{
+		Name: f.Token, ResourceID: r.ID.String(), Connection: sw.Connection, From: sw.From.String(), Time: sw.Time, Lost: sw.Lost, Held: sw.Held,
+		Summary: f.Summary, Message: f.Summary + ". " + f.NextStep,
+	}
+}
+
+// Finding returns a switch of a resource as a finding, whose subject is not set.
+func (sw Switch) Finding(r core.Resource) arm.Finding {
 	name := sw.Name(r.ID)
 	accept := "run `radial recovery acknowledge " + name + "`"
 	if r.Owner.Kind == "Recipe" {
 		accept += ", or " + dataloss.ConsentStep(r, name)
 	}
-
-	happened := r.ID.Name() + " " + reword(sw.Summary, "has switched")
 	goal := "accept the switch"
 	if sw.Held {
 		goal = "start empty instead"
 	}
-	return arm.Abandonment{
-		Name: name, ResourceID: r.ID.String(), Connection: sw.Connection, From: sw.From.String(), Time: sw.Time, Lost: sw.Lost, Held: sw.Held,
-		Summary: happened, Message: fmt.Sprintf("%s. %s. To %s, %s", happened, sw.wayBack(r), goal, accept),
+
+	step, command := sw.wayBack(r)
+	return arm.Finding{
+		Reason: radapp.ConditionDataAbandoned, Severity: arm.SeverityWarning, Time: sw.Time, Token: name,
+		Summary: r.ID.Name() + " " + reword(sw.Summary, "has switched"), NextStep: step + ". To " + goal + ", " + accept, Command: command,
 	}
 }
 
-func (sw Switch) wayBack(r core.Resource) string {
-	const undelete = "If `radial recovery list` then still has the earlier data, run `radial recovery undelete ENTRY`"
+// wayBack says how the earlier data returns, and with which command that begins.
+func (sw Switch) wayBack(r core.Resource) (step, command string) {
+	const list = "radial recovery list"
+	const undelete = "If `" + list + "` then still has the earlier data, run `radial recovery undelete ENTRY`"
 	switch {
 	case sw.Held:
 		backups := "the backups in its bucket"
 		if !sw.LastBackup.IsZero() {
 			backups += " (the last known one is from " + sw.LastBackup.Format(time.RFC3339) + ")"
 		}
-		return "Its earlier data is now only in " + backups + ", so new clients wait until you run `radial backup restore --all -e " +
-			r.Environment.Name() + "`"
+		return "Its earlier data is now only in " + backups + ", so new clients wait until you run `" + restoreAll(r) + "`", restoreAll(r)
 	case sw.Lost && len(sw.Left) > 0:
-		return "Its earlier data is gone: " + RestoreAdvice(r)
+		return "Its earlier data is gone: " + RestoreAdvice(r), restoreInPlace(r)
 	case sw.Lost:
-		return "Its earlier data is gone: restore it from a backup"
+		return "Its earlier data is gone: restore it from a backup", ""
 	case sw.Displaced:
-		return "What was written in the meantime is kept: see `radial recovery list`"
+		return "What was written in the meantime is kept: see `" + list + "`", list
 	case sw.Database != "":
-		return "To go back, revert the change"
+		return "To go back, revert the change", ""
 	case sw.replacesVolumes():
-		return "If `radial recovery list` still has the earlier data, run `radial recovery undelete ENTRY`. Otherwise " + RestoreAdvice(r)
+		return "If `" + list + "` still has the earlier data, run `radial recovery undelete ENTRY`. Otherwise " + RestoreAdvice(r), list
 	case len(sw.Left) > 0:
-		return "Revert the change that caused this, if any. " + undelete
+		return "Revert the change that caused this, if any. " + undelete, list
 	case sw.From.IsZero():
-		return "No data was copied. To go back, give it the values of that server again"
+		return "No data was copied. To go back, give it the values of that server again", ""
 	case r.Owner.IsZero():
-		return "To go back, revert the change. " + undelete
+		return "To go back, revert the change. " + undelete, list
 	}
-	return "To go back, revert the change. " + undelete +
-		". A Recipe keeps its data under another name with spec.continues"
+	return "To go back, revert the change. " + undelete + ". A Recipe keeps its data under another name with spec.continues", list
 }
 
 // RestoreAdvice says how a resource whose volumes are gone gets its data back.
 func RestoreAdvice(r core.Resource) string {
-	advice := "restore it from a backup with `radial backup restore " + r.ID.String() + " --in-place`"
+	advice := "restore it from a backup with `" + restoreInPlace(r) + "`"
 	if !r.Environment.IsZero() {
-		advice += ", or fill all empty databases with `radial backup restore --all -e " + r.Environment.Name() + "`"
+		advice += ", or fill all empty databases with `" + restoreAll(r) + "`"
 	}
 	return advice
+}
+
+func restoreInPlace(r core.Resource) string {
+	return "radial backup restore " + r.ID.String() + " --in-place"
+}
+
+func restoreAll(r core.Resource) string {
+	return "radial backup restore --all -e " + r.Environment.Name()
 }
 
 // describe names a resource that may have a namesake in another group.

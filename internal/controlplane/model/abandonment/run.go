@@ -139,11 +139,10 @@ func (sw Switch) isUndoneBy(stores []Store) bool {
 
 // IsBackIn reports whether a resource that is requested has the data again which a switch has left. A hold is stored while the resource
 // still lists the lost data.
-func (sw Switch) IsBackIn(r core.Resource) bool {
+func (sw Switch) IsBackIn(r core.Resource, data State) bool {
 	if sw.Held {
 		return false
 	}
-	data := Of(r)
 	return sw.isUndoneBy(data.stores) || (sw.From.Equal(r.ID) && (data.reused || r.SystemData.CreatedAt.Before(sw.Time)))
 }
 

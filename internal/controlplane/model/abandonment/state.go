@@ -101,15 +101,18 @@ func (s *State) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Of returns the state of a stored resource. An unreadable one counts as absent.
-func Of(r core.Resource) State {
+// Of returns the state of a stored resource. A damaged one is an error, because an empty state would keep no data and hold no client.
+func Of(r core.Resource) (State, error) {
 	var status struct {
 		Data State `json:"data"`
 	}
-	if json.Unmarshal(r.Status, &status) != nil {
-		return State{}
+	if len(r.Status) == 0 {
+		return State{}, nil
 	}
-	return status.Data
+	if err := json.Unmarshal(r.Status, &status); err != nil {
+		return State{}, core.Errorf(core.CodeInternal, "cannot read the stored status of %s: %w", r.ID, err)
+	}
+	return status.Data, nil
 }
 
 // Stores returns those that the resource used when it was last looked at. They are nil, not empty, if it never was.

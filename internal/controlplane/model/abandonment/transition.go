@@ -28,7 +28,7 @@ import (
 //   - the namespace has passed to another team, whose first run starts anew (RunSucceeded),
 //   - a user accepts the switch (Acknowledged, or beforehand SwitchesConsented) or purges the data (DataPurged).
 //
-// Leaving data that no workload has used opens no switch; see [State.IsUnused]. No switch keeps data that is [ShortLived], once its
+// Leaving data that no workload has used opens no switch; see [State.IsUnused]. No switch keeps data that is [State.ShortLived], once its
 // release or namespace has been deleted.
 //
 // # When clients wait

@@ -9,12 +9,10 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 )
 
 // This file says on which evidence the new resource of a Recipe takes the place of another.
-
-// oneUpgrade is how long before it creates a Recipe one upgrade may have deleted another.
-const oneUpgrade = time.Minute
 
 // Peer is a resource of a Recipe, which may have been deleted.
 type Peer struct {
@@ -29,10 +27,10 @@ type Peer struct {
 	Stored core.Resource
 }
 
-// PeerOf describes a stored resource.
-func PeerOf(r core.Resource) Peer {
+// PeerOf describes a stored resource, which has a state.
+func PeerOf(r core.Resource, data State) Peer {
 	return Peer{
-		Resource: r.ID, Environment: r.Environment, Namespace: r.Owner.ClusterNamespace(), Created: r.SystemData.CreatedAt, Data: Of(r),
+		Resource: r.ID, Environment: r.Environment, Namespace: r.Owner.ClusterNamespace(), Created: r.SystemData.CreatedAt, Data: data,
 		Recipe: r.Owner.Name, Left: RetainedAt(r), Stored: r,
 	}
 }
@@ -59,11 +57,11 @@ func (s State) deployedBy() string { return cmp.Or(s.release, s.gitOpsRelease) }
 
 // Vacated returns the used data whose place the new resource of a Recipe takes, the likeliest first. predecessor is the resource that the
 // same Recipe or the same keys of a Secret have had, or zero. The other peers have the type of the new one.
-func Vacated(next core.Resource, arrival arm.Arrival, predecessor core.ID, peers []Peer, now time.Time) (vacated []Peer) {
+func Vacated(arriving Peer, arrival arm.Arrival, predecessor core.ID, peers []Peer, now time.Time) (vacated []Peer) {
+	next := arriving.Stored
 	peers = slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
 		return p.Namespace != next.Owner.ClusterNamespace() || p.Resource.Equal(next.ID)
 	})
-	arriving := PeerOf(next)
 
 	for _, p := range peers {
 		hasSuccessor := slices.ContainsFunc(peers, func(other Peer) bool {
@@ -110,7 +108,7 @@ func (p Peer) replaces(earlier Peer, arrival arm.Arrival, isPredecessor bool) bo
 	case release == "" && !earlier.isInUse(): // Nothing ties two commands of kubectl together.
 		return false
 	}
-	return arrival.Created.Sub(earlier.Left) < oneUpgrade
+	return arrival.Created.Sub(earlier.Left) < dataloss.OneUpgrade
 }
 
 // succeeds reports whether a resource has taken the place of an earlier one, which has not been requested again since.

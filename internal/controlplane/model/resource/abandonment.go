@@ -28,10 +28,11 @@ func (w *write) recordAbandonment(ctx context.Context) error {
 		return err
 	}
 
-	if status.Data, err = w.notePrevious(ctx, status.Data); err != nil {
+	before := status.Data
+	if status.Data, err = w.notePrevious(ctx, before); err != nil {
 		return err
 	}
-	if !reflect.DeepEqual(status.Data, abandonment.Of(*next)) {
+	if !reflect.DeepEqual(status.Data, before) {
 		if next.Status, err = status.Encode(); err != nil {
 			return err
 		}
@@ -72,7 +73,11 @@ func (w *write) notePrevious(ctx context.Context, data abandonment.State) (aband
 		}
 		e.Predecessor = &predecessor
 	case w.Missing(): // Only its connections matter.
-		e.Predecessor = &abandonment.Target{Resource: before.ID, Data: abandonment.Of(before)}
+		earlier, err := abandonment.Of(before)
+		if err != nil {
+			return data, err
+		}
+		e.Predecessor = &abandonment.Target{Resource: before.ID, Data: earlier}
 	case mayLeaveData:
 		e.WasExternal = w.p.IsExternal(before)
 	}
@@ -225,8 +230,12 @@ func (p *Provider) targetAt(ctx context.Context, id core.ID) (abandonment.Target
 }
 
 func (p *Provider) targetOf(ctx context.Context, r core.Resource) (t abandonment.Target, err error) {
+	data, err := abandonment.Of(r)
+	if err != nil {
+		return t, err
+	}
 	t = abandonment.Target{
-		Resource: r.ID, Environment: r.Environment, Data: abandonment.Of(r), Created: r.SystemData.CreatedAt, External: p.IsExternal(r),
+		Resource: r.ID, Environment: r.Environment, Data: data, Created: r.SystemData.CreatedAt, External: p.IsExternal(r),
 	}
 	if !t.External {
 		t.HasOwnData, err = p.hasOwnData(ctx, r, 0)
@@ -237,7 +246,11 @@ func (p *Provider) targetOf(ctx context.Context, r core.Resource) (t abandonment
 // hasOwnData reports whether a resource has data, or one that its recipe has created. If its data has not been looked at yet,
 // the kinds in its inventory decide.
 func (p *Provider) hasOwnData(ctx context.Context, r core.Resource, depth int) (bool, error) {
-	stores := abandonment.Of(r).Stores()
+	data, err := abandonment.Of(r)
+	if err != nil {
+		return false, err
+	}
+	stores := data.Stores()
 	if len(stores) > 0 || r.ID.IsZero() || depth > MaxRecipeDepth {
 		return len(stores) > 0, nil
 	}
@@ -280,7 +293,11 @@ func (p *Provider) isReliedOn(ctx context.Context, target, except core.ID) (bool
 		if err != nil {
 			return false, err
 		}
-		if !id.Equal(except) && user.Owner.Kind != "Job" && len(abandonment.Of(user).Reported(user)) == 0 {
+		data, err := abandonment.Of(user)
+		if err != nil {
+			return false, err
+		}
+		if !id.Equal(except) && user.Owner.Kind != "Job" && len(data.Reported(user)) == 0 {
 			return true, nil
 		}
 	}

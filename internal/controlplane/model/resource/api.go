@@ -401,7 +401,8 @@ func (a *API) owns(ctx context.Context, id core.ID, required bool) (bool, error)
 		return false, nil
 	}
 	if owner != "" {
-		return false, core.Errorf(core.CodeConflict, "%s belongs to %s: use another name", r.ID, owner).WithTarget(r.ID.String())
+		return false, core.Errorf(core.CodeConflict, "%s belongs to %s: use another name", r.ID, owner).WithTarget(r.ID.String()).
+			WithInfo(extension.InfoOwner, owner)
 	}
 	return false, core.Errorf(core.CodeConflict, "%s already exists and was not created for %s, so it is not taken over: "+
 		"use another name", r.ID, a.opts.Owner).WithTarget(r.ID.String())

@@ -108,10 +108,14 @@ func (p *Provider) MayTakeBack(ctx context.Context, r core.Resource, namespaceUI
 		return true, nil
 	}
 
+	data, err := abandonment.Of(r)
+	if err != nil {
+		return false, err
+	}
 	outputs, err := p.Store.Outputs(ctx, r.ID)
 	hasOutlivedIt := func(o core.Output) bool { return o.Managed && !IsBesideOwner(r, o.ID) }
 	isOutside := func(s abandonment.Store) bool { return s.Outside }
-	return !slices.ContainsFunc(outputs, hasOutlivedIt) && !slices.ContainsFunc(abandonment.Of(r).Stores(), isOutside), err
+	return !slices.ContainsFunc(outputs, hasOutlivedIt) && !slices.ContainsFunc(data.Stores(), isOutside), err
 }
 
 // IsBesideOwner reports whether an id is that of a Kubernetes object in the namespace of a resource's owner.

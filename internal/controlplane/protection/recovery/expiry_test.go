@@ -162,3 +162,21 @@ func TestAReportKeepsDataUnlessItIsKnownToBeThrowaway(t *testing.T) {
 		}
 	}
 }
+
+func TestADamagedStatusKeepsDeletedData(t *testing.T) {
+	for status, isDamaged := range map[string]bool{`{"data": {}}`: false, `{"data": {"moves": "damaged"}}`: true} {
+		ctx := t.Context()
+		cluster, r := shopWith(nil)
+		s := newService(t, cluster, new(atomic.Int64))
+		user := core.Resource{ID: core.MustParseID(shopCaches + "other"), Status: json.RawMessage(status)}
+		must(s.o.Store.Accept(ctx, store.Write{Resource: core.Resource{ID: core.GroupID("g")}, Now: time.Now()}))
+		must(s.o.Store.Accept(ctx, store.Write{Resource: user, Now: time.Now()}))
+
+		if kept := must(s.Reports.IsKeptForReport(ctx, r, must(s.Records.SettingsFor(ctx, r)))); kept != isDamaged {
+			t.Errorf("%s: kept is %t, want %t", status, kept, isDamaged)
+		}
+		if _, err := s.Reports.List(ctx); (err != nil) != isDamaged {
+			t.Errorf("%s: the list of switches has the error %v, want one: %t", status, err, isDamaged)
+		}
+	}
+}

@@ -36,30 +36,6 @@ func (s *Service) serveList(w http.ResponseWriter, r *armhttp.Request) error {
 	return armhttp.WriteJSON(w, http.StatusOK, list)
 }
 
-// serveTerminating serves [arm.TerminatingPath].
-func (s *Service) serveTerminating(w http.ResponseWriter, r *armhttp.Request) error {
-	all, err := s.Terminating.List(r.Context())
-	if err != nil {
-		return err
-	}
-	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, arm.TerminatingList{Value: all})
-}
-
-// serveMissing serves [arm.MissingPath].
-func (s *Service) serveMissing(w http.ResponseWriter, r *armhttp.Request) error {
-	subject, err := s.queryID(r)
-	if err != nil {
-		return err
-	}
-	all, err := s.Missing.List(r.Context(), subject)
-	if err != nil {
-		return err
-	}
-	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, arm.MissingList{Value: all})
-}
-
 // list returns the entries that concern a subject, or all if that is zero. It reads the volumes from their clusters.
 func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, error) {
 	list, cs := arm.DeletedList{Value: []arm.DeletedResource{}}, cluster.NewConnections(s.o.Resolver)

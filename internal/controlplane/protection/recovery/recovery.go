@@ -137,7 +137,7 @@ func New(drivers recipe.Recoverer, o Options) *Service {
 		Store: o.Store, Resolver: o.Resolver, Drivers: drivers, Confine: o.Confine, Now: o.Now,
 	}
 	s.Terminating = &pvcmonitor.Service{
-		Records: s.Records, Permissions: s.Permissions, Protection: s.Protection, Reports: s.Reports, Loops: loops,
+		Records: s.Records, Protection: s.Protection, Reports: s.Reports, Loops: loops,
 		Store: o.Store, Provider: o.Provider, Resolver: o.Resolver,
 	}
 	s.Undo = &undo.Service{Records: s.Records, Protection: s.Protection, Store: o.Store, Resources: o.Resources, Resolver: o.Resolver}

@@ -46,8 +46,6 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	})
 	add(system+"recovery", auth.Methods{"GET": auth.AnyRole.To(s.serveSettings).As(quota.Lists)})
 	add(system+"recovery/placements", auth.Methods{"GET": auth.AnyRole.To(s.servePlacements).As(quota.Lists)})
-	add(system+"recovery/terminating", auth.Methods{"GET": auth.AnyRole.To(s.serveTerminating).As(quota.Lists)})
-	add(system+"recovery/missing", auth.Methods{"GET": auth.AnyRole.To(s.serveMissing).As(quota.Lists)})
 	add(system+"recovery/outlook", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.serveDeletionPreview).As(quota.Lists)})
 }
 

@@ -63,7 +63,11 @@ func (c *Controller) Reach(
 	if err != nil {
 		return access, err
 	}
-	access.Resolver = extension.WithHeldService(a.Resolver(resolver), abandonment.Of(r).HeldService())
+	data, err := abandonment.Of(r)
+	if err != nil {
+		return access, err
+	}
+	access.Resolver = extension.WithHeldService(a.Resolver(resolver), data.HeldService())
 	access.HashKey, _ = c.provider.OpenRandom(r, resource.HashKeySecret) // Without it, a target compares only what it can read.
 	access.Resources, _, _, err = c.RecipeAPI(&worker.Job{Leased: store.Leased{Resource: r}})
 	return access, err

@@ -1,4 +1,4 @@
-// Package explanation serves the chain of causes that package diagnose finds, with the drift and the waiting plans along it.
+// Package explanation serves the chain of causes that package diagnose finds, with the findings and the waiting plans along it.
 package explanation
 
 import (
@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/request/quota"
 	"github.com/radial-project/radial/internal/controlplane/request/worker"
+	"github.com/radial-project/radial/internal/controlplane/view/finding"
 	"github.com/radial-project/radial/internal/controlplane/view/topology"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/step"
@@ -32,16 +33,9 @@ type API struct {
 	Plans    *plan.Service
 	Topology *topology.Hub
 	Connect  func(ctx context.Context, cluster string) (diagnose.Cluster, error)
-	// AddDrift adds the drift of a subject to its explanation.
-	AddDrift func(context.Context, core.ID, *wire.Explanation) error
+	Findings *finding.Service
 	// Pause says whether Radial is paused.
 	Pause func(context.Context) (wire.Pause, error)
-	// Abandoned lists the moves to empty volumes that the caller may see.
-	Abandoned func(context.Context) ([]wire.Abandonment, error)
-	// Terminating lists the readable resources whose pods run on deleted PVCs.
-	Terminating func(context.Context) ([]wire.TerminatingData, error)
-	// MissingData lists the readable databases of a resource, an application or an environment that lack their server or their PVC.
-	MissingData func(context.Context, core.ID) ([]wire.MissingData, error)
 	// Backups lists the state of the backups that the caller may see.
 	Backups func(context.Context) ([]wire.ResourceBackups, error)
 	// ShowOperation returns an operation as the caller may see it.
@@ -77,19 +71,22 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 	sources.PossibleCauses = s.Topology.PossibleCauses
 	sources.Rollout = plane.rollout
-	sources.MissingData = s.MissingData
+	sources.Findings = func(ctx context.Context, source string, subjects ...core.ID) (wire.FindingList, error) {
+		return s.Findings.List(ctx, finding.Query{Subjects: subjects, Sources: strings.Fields(source)}), nil
+	}
 	sources.ServiceCluster = s.ServiceCluster
 	explanation, err := diagnose.Explain(ctx, sources, id)
-	if err == nil {
-		err = s.AddDrift(ctx, s.Types.CanonicalID(id), &explanation)
-	}
-	if err == nil && (core.IsApplication(id.Type()) || core.IsEnvironment(id.Type())) {
-		err = s.explainMembers(ctx, s.Types.CanonicalID(id), &explanation)
-	}
-	if err == nil {
-		err = s.explainPlans(ctx, s.Types.CanonicalID(id), &explanation)
-	}
 	if err != nil {
+		return err
+	}
+	if core.IsApplication(id.Type()) || core.IsEnvironment(id.Type()) {
+		backups, err := s.Backups(ctx)
+		if err != nil {
+			return err
+		}
+		diagnose.AddBackups(&explanation, s.Types.CanonicalID(id), backups)
+	}
+	if err := s.explainPlans(ctx, &explanation); err != nil {
 		return err
 	}
 	pause, err := s.Pause(ctx)
@@ -101,41 +98,8 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	return armhttp.WriteJSON(w, http.StatusOK, explanation)
 }
 
-// explainMembers adds what endangers the data of the members of an application or an environment.
-func (s API) explainMembers(ctx context.Context, subject core.ID, e *wire.Explanation) error {
-	moves, err := s.Abandoned(ctx)
-	if err != nil {
-		return err
-	}
-	diagnose.AddAbandoned(e, subject, moves)
-
-	terminating, err := s.Terminating(ctx)
-	if err != nil {
-		return err
-	}
-	diagnose.AddTerminating(e, subject, terminating)
-
-	missing, err := s.MissingData(ctx, subject)
-	if err != nil {
-		return err
-	}
-	diagnose.AddMissingData(e, missing)
-
-	backups, err := s.Backups(ctx)
-	diagnose.AddBackups(e, subject, backups)
-	return err
-}
-
-// explainPlans adds the pending deletions and the waiting plans of the resources in an explanation, and of the stacks that manage them.
-func (s API) explainPlans(ctx context.Context, subject core.ID, e *wire.Explanation) error {
-	if len(e.Warnings) > 0 || core.IsApplication(subject.Type()) || core.IsEnvironment(subject.Type()) {
-		pending, err := s.Plans.PendingDeletions(ctx)
-		if err != nil {
-			return err
-		}
-		diagnose.AddPendingDeletions(e, subject, pending)
-	}
-
+// explainPlans adds the waiting plans of the resources in an explanation, and of the stacks that manage them.
+func (s API) explainPlans(ctx context.Context, e *wire.Explanation) error {
 	for _, cause := range e.Chain {
 		id, err := core.ParseID(cause.ID)
 		if err != nil {

@@ -216,7 +216,7 @@ func (w *write) claim(ctx context.Context, live map[string]any) error {
 	case o == ownedByOther:
 		return core.Errorf(core.CodeConflict, "%s belongs to %.300s: %s; if that owner is gone or has deleted it (see `radial recovery list`), "+
 			"set the tag %s to %s", w.address, mark, extension.AdviceForOwned(mark),
-			OwnerTag, cmp.Or(markFor(w.r.Owner), markNone)).WithTarget(w.id)
+			OwnerTag, cmp.Or(markFor(w.r.Owner), markNone)).WithTarget(w.id).WithInfo(extension.InfoOwner, mark)
 	case w.r.Owner.IsZero():
 		s.Ref.UID = ""
 	case o == made, mayTakeOver(mark, w.r.Owner), o == markRemoved && s.Ref.UID == uidMarked+createdAt(live) && createdAt(live) != "",

@@ -208,7 +208,7 @@ func (t *Target) checkOwnership(ctx context.Context, a objectHandle, live *unstr
 		return nil
 	case other != "":
 		return core.Errorf(core.CodeConflict, "%s in cluster %q belongs to %s: %s", a.description, t.c.name, other,
-			extension.AdviceForOwned(other)).WithTarget(t.c.ref(live, core.ID{}).ID.String())
+			extension.AdviceForOwned(other)).WithTarget(t.c.ref(live, core.ID{}).ID.String()).WithInfo(extension.InfoOwner, other)
 	}
 	return core.Errorf(core.CodeConflict, "%s in cluster %q exists and was not created by Radial, so it is not taken over: %s",
 		a.description, t.c.name, extension.AdviceForOwned("")).WithTarget(t.c.ref(live, core.ID{}).ID.String())

@@ -96,11 +96,12 @@ func (v *Survey) SetUsing(at record.Ref) string {
 	return ""
 }
 
-// ListTerminating returns all deleted claims of a cluster by their UIDs, and the version from which to watch them.
-func (c *Connection) ListTerminating(ctx context.Context) (_ map[string]record.Ref, version string, _ error) {
+// ListTerminating returns the deleted claims of a namespace by their UIDs, and the version from which to watch them. The empty namespace
+// means all.
+func (c *Connection) ListTerminating(ctx context.Context, namespace string) (_ map[string]record.Ref, version string, _ error) {
 	all := map[string]record.Ref{}
 	for options := (metav1.ListOptions{Limit: 500}); ; {
-		page, err := c.In("", ClaimResource).List(ctx, options)
+		page, err := c.In(namespace, ClaimResource).List(ctx, options)
 		if err != nil {
 			return nil, "", err
 		}

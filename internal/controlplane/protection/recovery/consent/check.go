@@ -8,7 +8,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/change/plan"
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
-	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -56,7 +55,11 @@ func (s *Service) CheckPlanned(ctx context.Context, rows []core.Resource, foreca
 			return err
 		}
 
-		ofConnections := len(abandonment.SwitchedConnections(next)) // Their summaries follow that of the run.
+		data, err := abandonment.Of(next)
+		if err != nil {
+			return err
+		}
+		ofConnections := len(data.SwitchedConnections(next)) // Their summaries follow that of the run.
 		summaries := forecasts[next.ID.Key()].Abandons
 		if len(summaries) <= ofConnections || !abandonment.StartsEmpty(summaries[0]) {
 			continue
@@ -76,7 +79,10 @@ func (s *Service) CheckPlanned(ctx context.Context, rows []core.Resource, foreca
 
 // GuardsOwnData reports whether a run of a resource needs consent to leave the data that the resource has.
 func (s *Service) GuardsOwnData(ctx context.Context, r core.Resource) (bool, error) {
-	status := record.StatusOf(r)
+	status, err := resource.ReadStatus(r)
+	if err != nil {
+		return false, err
+	}
 	// A held run has cleared the last one, which is all that shows the success of a recipe without values.
 	hasRun := status.IsProvisioned() || status.RecipeError == core.CodeDataLossRefused
 	if !hasRun || resource.IsExisting(r) || !status.Data.MayLeaveOwnData(s.Now()) {
@@ -87,8 +93,12 @@ func (s *Service) GuardsOwnData(ctx context.Context, r core.Resource) (bool, err
 
 // CheckOwnSwitch returns nil if a resource has the consent to leave its data for an empty database.
 func (s *Service) CheckOwnSwitch(ctx context.Context, r core.Resource) error {
-	database := core.StringAt(record.StatusOf(r).ComputedValues, "database")
-	return s.require(ctx, r, abandonment.HeldSwitch{Evidence: abandonment.OwnData, Detail: database, Empty: r, From: abandonment.PeerOf(r)})
+	status, err := resource.ReadStatus(r)
+	if err != nil {
+		return err
+	}
+	database, own := core.StringAt(status.ComputedValues, "database"), abandonment.PeerOf(r, status.Data)
+	return s.require(ctx, r, abandonment.HeldSwitch{Evidence: abandonment.OwnData, Detail: database, Empty: r, From: own})
 }
 
 func (s *Service) requireAll(ctx context.Context, r core.Resource, switches []abandonment.HeldSwitch) error {
@@ -109,7 +119,11 @@ func (s *Service) keepsData(ctx context.Context, environment core.ID) (bool, err
 func (s *Service) connectionSwitches(
 	ctx context.Context, next core.Resource, planned []core.Resource,
 ) (all []abandonment.HeldSwitch, _ error) {
-	for _, sw := range abandonment.SwitchedConnections(next) {
+	data, err := abandonment.Of(next)
+	if err != nil {
+		return nil, err
+	}
+	for _, sw := range data.SwitchedConnections(next) {
 		from, err := s.Records.Resource(ctx, sw.From)
 		if err != nil {
 			return nil, err
@@ -123,9 +137,19 @@ func (s *Service) connectionSwitches(
 			return nil, err
 		}
 
-		hasReceivedData := !abandonment.Of(empty).CopiedFrom().IsZero()
+		ofEmpty, err := abandonment.Of(empty)
+		if err != nil {
+			return nil, err
+		}
+		ofEarlier, err := abandonment.Of(from)
+		if err != nil {
+			return nil, err
+		}
+
+		hasReceivedData := !ofEmpty.CopiedFrom().IsZero()
 		if guarded && !hasReceivedData {
-			held := abandonment.HeldSwitch{Evidence: abandonment.Connection, Detail: sw.Connection, Empty: empty, From: abandonment.PeerOf(from)}
+			earlier := abandonment.PeerOf(from, ofEarlier)
+			held := abandonment.HeldSwitch{Evidence: abandonment.Connection, Detail: sw.Connection, Empty: empty, From: earlier}
 			all = append(all, held)
 		}
 	}
@@ -149,7 +173,10 @@ func (s *Service) targetOf(ctx context.Context, r core.Resource, connection stri
 
 // isGuarded reports whether a resource, which may be zero, has data that a workload may have used, in an environment that keeps data.
 func (s *Service) isGuarded(ctx context.Context, r core.Resource) (bool, error) {
-	status := record.StatusOf(r)
+	status, err := resource.ReadStatus(r)
+	if err != nil {
+		return false, err
+	}
 	hasRun := status.IsProvisioned() || s.Provider.IsExternal(r)
 	if r.ID.IsZero() || !hasRun || status.Data.IsUnused(s.Now()) {
 		return false, nil

@@ -27,7 +27,10 @@ import (
 func (s *Service) FindLeft(
 	ctx context.Context, stored, next core.Resource, arrival arm.Arrival, predecessor core.ID,
 ) (*abandonment.HeldSwitch, error) {
-	data := abandonment.Of(next)
+	data, err := abandonment.Of(next)
+	if err != nil {
+		return nil, err
+	}
 	origin, isRecipe := data.Origin(), next.Owner.Kind == "Recipe"
 	leavesServer := origin != nil && origin.Resource.IsZero()
 	provisioned := record.StatusOf(stored).IsProvisioned() && !leavesServer
@@ -53,7 +56,7 @@ func (s *Service) FindLeft(
 	case provisioned:
 		return nil, nil
 	case leavesServer && keepsData:
-		return &abandonment.HeldSwitch{Evidence: abandonment.ExistingServer, Empty: next, From: abandonment.PeerOf(next)}, nil
+		return &abandonment.HeldSwitch{Evidence: abandonment.ExistingServer, Empty: next, From: abandonment.PeerOf(next, data)}, nil
 	case leavesServer:
 		return nil, nil
 	}
@@ -166,7 +169,12 @@ func (f leftSearch) dataOfOthers(ctx context.Context, arrival arm.Arrival, prede
 		return nil, err
 	}
 
-	for _, p := range abandonment.Vacated(f.next, arrival, predecessor, peers, f.Now()) {
+	data, err := abandonment.Of(f.next)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, p := range abandonment.Vacated(abandonment.PeerOf(f.next, data), arrival, predecessor, peers, f.Now()) {
 		hasData, err := f.hasGuardedData(ctx, p)
 		if err != nil {
 			return nil, err
@@ -187,10 +195,16 @@ func (f leftSearch) peers(ctx context.Context, arrival arm.Arrival, predecessor 
 			peers = append(peers, p)
 		}
 	}
-	addStored := func(r core.Resource) {
-		if r.Owner.Kind == "Recipe" && r.State != core.StateDeleting {
-			add(abandonment.PeerOf(r))
+	addStored := func(r core.Resource) error {
+		isPeer := r.Owner.Kind == "Recipe" && r.Owner.ClusterNamespace() == f.next.Owner.ClusterNamespace()
+		if !isPeer || r.State == core.StateDeleting {
+			return nil
 		}
+		data, err := abandonment.Of(r)
+		if err == nil {
+			add(abandonment.PeerOf(r, data))
+		}
+		return err
 	}
 
 	queries := []store.Query{{Type: f.next.ID.Type(), Name: f.next.ID.Name()}}
@@ -202,14 +216,18 @@ func (f leftSearch) peers(ctx context.Context, arrival arm.Arrival, predecessor 
 			if err != nil {
 				return nil, err
 			}
-			addStored(r)
+			if err := addStored(r); err != nil {
+				return nil, err
+			}
 		}
 	}
 	stored, err := f.Records.Resource(ctx, predecessor)
 	if err != nil {
 		return nil, err
 	}
-	addStored(stored)
+	if err := addStored(stored); err != nil {
+		return nil, err
+	}
 
 	departures, err := f.departures(ctx, predecessor)
 	for _, d := range departures {
@@ -217,7 +235,9 @@ func (f leftSearch) peers(ctx context.Context, arrival arm.Arrival, predecessor 
 		if err != nil {
 			return nil, err
 		}
-		addStored(stored)
+		if err := addStored(stored); err != nil {
+			return nil, err
+		}
 		if d.Successor.IsZero() {
 			add(d.Peer())
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // maxDeletionWait is how long a run waits for the deletion of the database that it replaces. It then fails at that one's object.
@@ -18,7 +19,11 @@ const maxDeletionWait = 2 * time.Minute
 // MakeWay deletes the pending deletion whose place a resource has the consent to take, if the preview of its run fails at one of that one's
 // objects, such as a named Service. The earlier database only runs for users that wait for the new one, so each would wait for the other.
 func (s *Service) MakeWay(ctx context.Context, r core.Resource, preview func(context.Context) error) error {
-	earlier, err := s.Records.Resource(ctx, abandonment.Of(r).ConsentedOrigin())
+	data, err := abandonment.Of(r)
+	if err != nil {
+		return err
+	}
+	earlier, err := s.Records.Resource(ctx, data.ConsentedOrigin())
 	if err != nil {
 		return err
 	}
@@ -67,9 +72,12 @@ func (s *Service) deleteAndWait(ctx context.Context, id core.ID) error {
 	return nil
 }
 
-// meetsObjectOf reports whether an error or one of its details is a conflict that names an owner.
+// meetsObjectOf reports whether an error or one of its details is a conflict with an object that has an owner.
 func meetsObjectOf(e core.Error, owner core.ID) bool {
-	isOwner := func(word string) bool { return strings.EqualFold(strings.TrimRight(word, ":,."), owner.String()) }
-	namesIt := e.Code == core.CodeConflict && slices.ContainsFunc(strings.Fields(e.Message), isOwner)
-	return namesIt || slices.ContainsFunc(e.Details, func(d core.Error) bool { return meetsObjectOf(d, owner) })
+	namesOwner := func(info core.ErrorInfo) bool {
+		id, _ := info.Info.(string)
+		return info.Type == extension.InfoOwner && strings.EqualFold(id, owner.String())
+	}
+	inDetail := func(d core.Error) bool { return meetsObjectOf(d, owner) }
+	return slices.ContainsFunc(e.Info, namesOwner) || slices.ContainsFunc(e.Details, inDetail)
 }

@@ -1,7 +1,6 @@
 package missing
 
 import (
-	"fmt"
 	"path"
 	"time"
 
@@ -23,35 +22,43 @@ type facts struct {
 }
 
 // describe says what has been deleted, and how to get the data back. No step starts a server while its data is elsewhere.
-func (f facts) describe() arm.MissingData {
+func (f facts) describe() arm.Finding {
 	name := f.resource.Name() + " -g " + f.resource.Group()
 	server := "its " + path.Base(f.ID.Type()) + " " + record.RefOf(f.ID).String() + " has been deleted"
-	if !f.HasLostClaim() {
-		d := arm.MissingData{Reason: arm.ReasonServerDeleted, Message: server + ", but not its PVCs"}
-		d.NextStep = "run `radial resource reconcile " + name + "`, which starts it with its data"
-		if f.retained {
-			d.NextStep = "roll back or declare it again, which starts it with its data"
-		}
-		return d
+	d := arm.Finding{Reason: arm.ReasonServerDeleted, Severity: arm.SeverityError}
+	if f.retained { // Nobody expects it to run.
+		d.Severity = arm.SeverityWarning
 	}
 
-	d := arm.MissingData{Reason: arm.ReasonPVCDeleted, Message: "its PVC " + f.Claim.String() + " has been deleted, so it would start empty"}
-	if f.Deleted && !f.ID.Equal(record.ClaimID(f.Claim)) {
-		d.Reason, d.Message = arm.ReasonServerDeleted, server+", and so has PVC "+f.Claim.String()
+	switch {
+	case !f.HasLostClaim() && f.retained:
+		d.Summary, d.NextStep = server+", but not its PVCs", "roll back or declare it again, which starts it with its data"
+		return d
+	case !f.HasLostClaim():
+		d.Summary, d.Command = server+", but not its PVCs", "radial resource reconcile "+name
+		d.NextStep = "run `" + d.Command + "`, which starts it with its data"
+		return d
+	case f.Deleted && !f.ID.Equal(record.ClaimID(f.Claim)):
+		d.Summary = server + ", and so has PVC " + f.Claim.String()
+	default: // The server is stopped, so nothing fails yet.
+		d.Reason, d.Severity = arm.ReasonPVCDeleted, arm.SeverityWarning
+		d.Summary = "its PVC " + f.Claim.String() + " has been deleted, so it would start empty"
 	}
+
 	switch {
 	case !f.maySeeEntry:
 		d.NextStep = "before you start it, ask an Owner of its environment to undelete its volume, if `radial recovery list` has that"
 	case len(f.Kept) == 0:
-		d.Message += ". Radial keeps no volume of it"
-		d.NextStep = "restore a backup before its clients start: see `radial backup list " + name + "` (docs/guides/database-backups.md)"
+		d.Summary += ". Radial keeps no volume of it"
+		d.Command = "radial backup list " + name
+		d.NextStep = "restore a backup before its clients start: see `" + d.Command + "` (docs/guides/database-backups.md)"
 	default:
-		d.Message += ". Its volume is kept"
+		d.Summary += ". Its volume is kept"
 		if !f.expires.IsZero() {
-			d.Message += " until " + f.expires.UTC().Format(time.RFC3339)
+			d.Summary += " until " + f.expires.UTC().Format(time.RFC3339)
 		}
-		d.Entry = f.From.Name
-		d.NextStep = fmt.Sprintf("before you start it, run `radial recovery undelete %s`, which brings its data back", d.Entry)
+		d.Entry, d.Command = f.From.Name, "radial recovery undelete "+f.From.Name
+		d.NextStep = "before you start it, run `" + d.Command + "`, which brings its data back"
 	}
 	return d
 }

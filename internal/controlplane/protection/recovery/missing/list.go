@@ -16,47 +16,57 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/volumeexpiry"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/volumeprotection"
+	"github.com/radial-project/radial/internal/controlplane/view/finding"
 	"github.com/radial-project/radial/internal/core"
 )
 
-// List returns the readable resources that lack their server or their PVC. subject is a resource, an application, an environment, or zero
-// for all. It leaves out the clusters that do not answer.
-func (s *Service) List(ctx context.Context, subject core.ID) ([]arm.MissingData, error) {
-	records, err := s.newestRecords(ctx, subject)
+// Findings implements [finding.Source].List for the resources that lack their server or their PVC.
+func (s *Service) Findings(ctx context.Context, q finding.Query) (all []arm.Finding, _ error) {
+	records, err := s.newestRecords(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 
-	all, listed := []arm.MissingData{}, newNamespaces(cluster.NewConnections(s.Resolver))
+	clusters, failed := cluster.NewConnections(s.Resolver), finding.ClusterErrors{}
+	listed := namespaces{clusters, clusters.NewSurvey(core.ID{})}
 	for _, r := range records {
 		stored, live, err := s.Store.Get(ctx, r.Resource.ID)
 		if record.IgnoreNotFound(err) != nil {
-			return nil, err
+			return all, err
 		}
-		concerned := subject.IsZero() || slices.ContainsFunc([]core.ID{stored.ID, stored.Application, r.Environment.ID}, subject.Equal)
-		if live != nil || !r.Resource.Is(stored) || !concerned || !listed.mayLackPartOf(ctx, r) { // An operation may be replacing it.
+		isIdle := r.Resource.Is(stored) && live == nil // An operation may be replacing what is missing.
+		hasFailed := slices.ContainsFunc(r.ClusterNames(), func(name string) bool { return failed[name] != nil })
+		if !isIdle || hasFailed || !q.Covers(finding.SubjectOf(stored)) {
+			continue
+		}
+
+		lacks, name, err := listed.lackPartOf(ctx, r)
+		if err != nil {
+			failed[name] = err
+		}
+		if !lacks {
 			continue
 		}
 
 		found, err := s.describe(ctx, stored)
 		switch {
 		case core.IsCode(err, core.CodeTarget):
+			failed[name] = err
 		case err != nil:
-			return nil, err
+			return all, err
 		case found.Reason != "":
 			all = append(all, found)
 		}
 	}
-	return all, nil
+	return all, failed.OrNil()
 }
 
-// newestRecords returns the newest record of each readable resource that may belong to a subject, in the order of their ids.
-func (s *Service) newestRecords(ctx context.Context, subject core.ID) (all []*record.Record, _ error) {
+// newestRecords returns the newest record of each readable resource that a query may cover, in the order of their ids.
+func (s *Service) newestRecords(ctx context.Context, q finding.Query) (all []*record.Record, _ error) {
 	records, err := s.Records.All.Get(ctx)
 	reads := auth.Viewer(ctx)
-	hasMembers := subject.IsZero() || core.IsApplication(subject.Type()) || core.IsEnvironment(subject.Type())
 	for _, r := range records {
-		if id := r.Resource.ID; (hasMembers || id.Equal(subject)) && !deployment.IsStack(id) && reads(id) {
+		if id := r.Resource.ID; q.MayCover(id) && !deployment.IsStack(id) && reads(id) {
 			all = append(all, r)
 		}
 	}
@@ -71,43 +81,50 @@ func (s *Service) newestRecords(ctx context.Context, subject core.ID) (all []*re
 type namespaces struct {
 	clusters *cluster.Connections
 	survey   *cluster.Survey
-	// unreachable holds the clusters that have not answered.
-	unreachable map[string]bool
 }
 
-func newNamespaces(cs *cluster.Connections) namespaces {
-	return namespaces{clusters: cs, survey: cs.NewSurvey(core.ID{}), unreachable: map[string]bool{}}
-}
-
-// mayLackPartOf reports whether a record names something that its cluster is not known to have.
-func (n namespaces) mayLackPartOf(ctx context.Context, r *record.Record) bool {
-	lacksSet := slices.ContainsFunc(r.Sets, func(s record.StatefulSet) bool { return n.lacks(ctx, cluster.SetResource, s.Ref) })
-	return lacksSet || slices.ContainsFunc(r.ExpectedClaims(), func(at record.Ref) bool { return n.lacks(ctx, cluster.ClaimResource, at) })
-}
-
-func (n namespaces) lacks(ctx context.Context, resource schema.GroupVersionResource, at record.Ref) bool {
-	if n.unreachable[at.Cluster] {
-		return false
+// lackPartOf reports whether a StatefulSet or a PVC of a record is missing. inCluster is where it is missing, or which cluster has failed.
+func (n namespaces) lackPartOf(ctx context.Context, r *record.Record) (lacks bool, inCluster string, _ error) {
+	type part struct {
+		resource schema.GroupVersionResource
+		at       record.Ref
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	var parts []part
+	for _, set := range r.Sets {
+		parts = append(parts, part{cluster.SetResource, set.Ref})
+	}
+	for _, claim := range r.ExpectedClaims() {
+		parts = append(parts, part{cluster.ClaimResource, claim})
+	}
+
+	for _, p := range parts {
+		exists, err := n.have(ctx, p.resource, p.at)
+		if err != nil {
+			return false, p.at.Cluster, err
+		}
+		if !exists {
+			return true, p.at.Cluster, nil
+		}
+	}
+	return false, "", nil
+}
+
+// have reports whether an object exists, and is not being deleted.
+func (n namespaces) have(ctx context.Context, resource schema.GroupVersionResource, at record.Ref) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, finding.RequestTimeout)
 	defer cancel()
+	if _, err := n.clusters.Get(ctx, at.Cluster); err != nil {
+		return false, err
+	}
 
-	var objects []unstructured.Unstructured
-	_, err := n.clusters.Get(ctx, at.Cluster)
-	if err == nil {
-		objects, err = n.survey.List(ctx, at.NamespaceID, resource)
-	}
-	if err != nil {
-		n.unreachable[at.Cluster] = cluster.IgnoreForbidden(err) != nil
-		return false
-	}
-	return !slices.ContainsFunc(objects, func(u unstructured.Unstructured) bool {
+	objects, err := n.survey.List(ctx, at.NamespaceID, resource)
+	return slices.ContainsFunc(objects, func(u unstructured.Unstructured) bool {
 		return u.GetName() == at.Name && u.GetDeletionTimestamp() == nil
-	})
+	}), err
 }
 
 // describe says what a resource lacks. The reason of the result is empty if that is nothing, or if package pvcmonitor reports it.
-func (s *Service) describe(ctx context.Context, r core.Resource) (none arm.MissingData, _ error) {
+func (s *Service) describe(ctx context.Context, r core.Resource) (none arm.Finding, _ error) {
 	p, objects, err := s.findDatabases(ctx, r)
 	objects = slices.DeleteFunc(objects, func(o Object) bool { return o.InUse })
 	if len(objects) == 0 {
@@ -117,12 +134,8 @@ func (s *Service) describe(ctx context.Context, r core.Resource) (none arm.Missi
 	o := objects[max(slices.IndexFunc(objects, Object.HasLostClaim), 0)]
 	f, err := s.factsOf(ctx, p, o)
 	found := f.describe()
-	found.ResourceID = r.ID.String()
-	found.Application, found.Environment = r.Application.String(), r.Environment.String()
-	found.Namespace, found.Retained = cmp.Or(r.Owner.Namespace, record.RefOf(o.ID).Namespace), f.retained
-	if !r.Owner.IsZero() {
-		found.Owner = (*arm.Owner)(&r.Owner)
-	}
+	found.Subject = finding.SubjectOf(r)
+	found.Subject.Namespace = cmp.Or(r.Owner.Namespace, record.RefOf(o.ID).Namespace)
 	return found, err
 }
 

@@ -83,7 +83,11 @@ func (s *Service) deferDeletion(ctx context.Context, job *worker.Job, p *volumep
 	if job.Operation.Kind != core.KindDelete { // The present request is the one that has left the data.
 		c.Request = nil
 	} else {
-		entry.ShortLived = abandonment.ShortLived(p.Resource, s.Now())
+		state, err := abandonment.Of(p.Resource)
+		if err != nil {
+			return err
+		}
+		entry.ShortLived = state.ShortLived(p.Resource, s.Now())
 	}
 	if err := s.Records.PutOutside(ctx, entry, c); err != nil {
 		return err

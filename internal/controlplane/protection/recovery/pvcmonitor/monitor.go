@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/request/reconcile"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/deletedclaim"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/store"
@@ -64,7 +65,7 @@ func (s *Service) Monitor(ctx context.Context) {
 func (m *monitor) loadReports(ctx context.Context) error {
 	all, err := m.service.Reports.Statuses.Get(ctx)
 	for key, r := range all {
-		if r.Terminating.Message != "" && m.subjects[key] == nil {
+		if r.Terminating && m.subjects[key] == nil {
 			m.subjects[key] = &subject{id: r.ID}
 		}
 	}
@@ -149,19 +150,20 @@ func (m *monitor) examine(ctx context.Context, id core.ID) (endangered, settled 
 	if err != nil {
 		return false, true, record.IgnoreNotFound(err)
 	}
-	found, err := m.service.describe(ctx, stored)
+	found, err := m.service.inspect(ctx, stored)
 	if err != nil {
 		return false, false, err
 	}
 
-	endangered, status := found.Entry != "", record.StatusOf(stored)
+	endangered, status := found.entry != "", record.StatusOf(stored)
+	message := deletedclaim.Describe(id, found.claims)
 	switch {
-	case deployment.IsStack(id), !status.IsProvisioned(), status.PVCTerminating == found.Message:
+	case deployment.IsStack(id), !status.IsProvisioned(), status.PVCTerminating == message:
 		return endangered, true, nil
 	case live != nil:
 		return endangered, false, nil
 	}
-	err = m.service.Provider.SaveObserved(ctx, stored, func(s *resource.Status) { s.PVCTerminating = found.Message })
+	err = m.service.Provider.SaveObserved(ctx, stored, func(s *resource.Status) { s.PVCTerminating = message })
 	return endangered, err == nil, record.IgnoreRace(err)
 }
 
@@ -193,7 +195,7 @@ func (m *monitor) watch(ctx context.Context, name string, claims *deletedClaims)
 			if err := connect(ctx); err != nil {
 				return "", err
 			}
-			all, version, err := c.ListTerminating(ctx)
+			all, version, err := c.ListTerminating(ctx, "")
 			if err == nil {
 				claims.replace(all)
 				m.loop.Wake()

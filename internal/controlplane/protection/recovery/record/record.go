@@ -163,7 +163,7 @@ type Summary struct {
 	Parent   core.ID `json:"parent,omitzero"`
 	// Root is the first of its parents, which no recipe has requested. Releases before 0.9.0 did not record it.
 	Root core.ID `json:"root,omitzero"`
-	// ShortLived is the result of [abandonment.ShortLived] at the deletion of the resource.
+	// ShortLived is the result of [abandonment.State.ShortLived] at the deletion of the resource.
 	ShortLived *abandonment.Fresh `json:"shortLived,omitempty"`
 	// Deferred is set for data outside the cluster. Written is then the time of its deletion, and Namespaces has only its owner's namespace.
 	Deferred *Outside `json:"deferred,omitempty"`

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
 	"github.com/radial-project/radial/internal/controlplane/change/plan"
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
@@ -113,6 +114,10 @@ func (r *run) surround(ctx context.Context, next worker.Controller) (worker.Outc
 		return next.Run(ctx, job)
 	}
 
+	// The steps below would take a damaged status for that of a resource without data.
+	if _, err := abandonment.Of(job.Resource); err != nil {
+		return worker.Outcome{}, err
+	}
 	if err := r.before(ctx); err != nil {
 		return worker.Outcome{}, err
 	}

@@ -16,8 +16,13 @@ func (r *run) describeFresh(ctx context.Context) (*abandonment.Fresh, error) {
 		return nil, err
 	}
 
+	data, err := abandonment.Of(root)
+	if err != nil {
+		return nil, err
+	}
+
 	var fresh abandonment.Fresh
-	if name := abandonment.Of(root).ReleaseName(); name != "" { // Without an answer, only the deletion of its namespace counts.
+	if name := data.ReleaseName(); name != "" { // Without an answer, only the deletion of its namespace counts.
 		fresh.Release, _ = r.data.Clusters.FindRelease(ctx, root.Owner.ClusterNamespace(), name)
 	}
 	return &fresh, nil
@@ -25,7 +30,11 @@ func (r *run) describeFresh(ctx context.Context) (*abandonment.Fresh, error) {
 
 // noteShortLived says in the records of a resource that is being deleted whether its data is short-lived, because they outlast its status.
 func (r *run) noteShortLived(ctx context.Context) error {
-	shortLived := abandonment.ShortLived(r.data.Resource, r.service.Now())
+	data, err := abandonment.Of(r.data.Resource)
+	if err != nil {
+		return err
+	}
+	shortLived := data.ShortLived(r.data.Resource, r.service.Now())
 	for _, known := range r.data.Known {
 		if known.Resource.Is(r.data.Resource) && (known.ShortLived == nil) != (shortLived == nil) {
 			next := known.Summary

@@ -54,7 +54,7 @@ func (s *Service) RecordCopy(ctx context.Context, source, target core.ID) error 
 		if !auth.May(ctx, auth.Operate)(user) {
 			continue
 		}
-		err = s.applyFrom(ctx, user, func(stored core.Resource) abandonment.Event {
+		err = s.applyFrom(ctx, user, func(stored core.Resource, _ abandonment.State) abandonment.Event {
 			edges, _ := s.Provider.Outline(stored)
 			return abandonment.TargetCopied{Source: source, Connections: abandonment.ConnectionsTo(target, edges)}
 		})
@@ -67,19 +67,22 @@ func (s *Service) RecordCopy(ctx context.Context, source, target core.ID) error 
 
 // apply stores the state of a resource's data after an event. The resource must be idle, unless nothing changes.
 func (s *Service) apply(ctx context.Context, id core.ID, e abandonment.Event) error {
-	return s.applyFrom(ctx, id, func(core.Resource) abandonment.Event { return e })
+	return s.applyFrom(ctx, id, func(core.Resource, abandonment.State) abandonment.Event { return e })
 }
 
 // applyFrom is [Service.apply] for an event whose facts depend on the stored resource. Each attempt gathers them anew.
-func (s *Service) applyFrom(ctx context.Context, id core.ID, gather func(stored core.Resource) abandonment.Event) error {
+func (s *Service) applyFrom(ctx context.Context, id core.ID, gather func(core.Resource, abandonment.State) abandonment.Event) error {
 	return store.Retry(ctx, "", id, func() error {
 		stored, live, err := s.Store.Get(ctx, id)
 		if err != nil {
 			return err
 		}
 
-		before := abandonment.Of(stored)
-		data := abandonment.Next(before, gather(stored))
+		before, err := abandonment.Of(stored)
+		if err != nil {
+			return err
+		}
+		data := abandonment.Next(before, gather(stored, before))
 		if reflect.DeepEqual(data, before) {
 			return nil
 		}

@@ -19,6 +19,14 @@ func (s *Service) IsKeptForReport(
 		return false, nil
 	}
 
+	damaged, err := s.hasDamagedStatus(ctx)
+	if err != nil {
+		return false, err
+	}
+	if damaged {
+		return true, nil
+	}
+
 	members := r.MembersOf(volumes)
 	for _, c := range r.Claims { // The entry stays whole, also with volumes that no switch names, such as that of the backups.
 		members = append(members, c.Members()...)
@@ -33,8 +41,28 @@ func (s *Service) KeepsOutside(ctx context.Context, entry *record.Record, in rec
 		return false, nil
 	}
 
+	damaged, err := s.hasDamagedStatus(ctx)
+	if err != nil {
+		return false, err
+	}
+	if damaged {
+		return true, nil
+	}
+
 	reported, err := s.IsReported(ctx, entry, entry.Deferred.Members())
 	return reported && !s.isThrowaway(ctx, entry, nil), err
+}
+
+// hasDamagedStatus reports whether the status of any resource cannot be read. Its switches may lead away from any data, also from that of
+// another environment. The list of findings names such a resource.
+func (s *Service) hasDamagedStatus(ctx context.Context) (bool, error) {
+	all, err := s.Statuses.Get(ctx)
+	for _, r := range all {
+		if r.unreadable != nil {
+			return true, nil
+		}
+	}
+	return false, err
 }
 
 // isThrowaway reports whether some data is known to have been short-lived, and to have lost its namespace or its release. It is not known

@@ -43,7 +43,10 @@ func (s *Service) openService(ctx context.Context, id core.ID) error {
 	if err != nil {
 		return record.IgnoreNotFound(err)
 	}
-	data := abandonment.Of(stored)
+	data, err := abandonment.Of(stored)
+	if err != nil {
+		return err
+	}
 	if live != nil || !data.OpensService() {
 		return nil
 	}

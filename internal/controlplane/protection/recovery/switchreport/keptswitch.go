@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
@@ -41,7 +40,11 @@ func (o KeptSwitch) holder() core.ID {
 
 // keepSwitches stores the switches of a resource that is about to leave, and whose settings have been read.
 func (s *Service) keepSwitches(ctx context.Context, p *volumeprotection.Data) error {
-	for _, sw := range abandonment.Of(p.Resource).Switches() {
+	data, err := abandonment.Of(p.Resource)
+	if err != nil {
+		return err
+	}
+	for _, sw := range data.Switches() {
 		if !p.Settings.KeepsRemovedData() || sw.Consented || (sw.From.IsZero() && len(sw.Left) == 0) {
 			continue
 		}
@@ -81,8 +84,14 @@ func (s *Service) openKeptSwitches(ctx context.Context) (open map[string]KeptSwi
 			return nil, nil, err
 		}
 
-		requested := holder.State == core.StateSucceeded && !resource.IsRetained(holder)
-		if !hasEnvironment || (requested && o.Switch.IsBackIn(holder)) {
+		// While the state of the holder cannot be read, the switch stays open, and so keeps its data.
+		data, unreadable := abandonment.Of(holder)
+		isBack := false
+		if unreadable == nil {
+			requested := holder.State == core.StateSucceeded && !resource.IsRetained(holder)
+			isBack = requested && o.Switch.IsBackIn(holder, data)
+		}
+		if !hasEnvironment || isBack {
 			ended = append(ended, name)
 		} else {
 			open[name] = o
@@ -155,11 +164,4 @@ func (s *Service) MayReach(ctx context.Context, verb auth.Verb, o KeptSwitch) bo
 		return false
 	}
 	return !group.SystemData.CreatedAt.After(o.Switch.Time)
-}
-
-func (o KeptSwitch) shown() arm.Abandonment {
-	a := o.Switch.Shown(core.Resource{ID: o.Resource, Environment: o.Environment.ID})
-	a.Application, a.Environment = o.Application.String(), o.Environment.ID.String()
-	a.Namespace = o.Namespace.Name
-	return a
 }

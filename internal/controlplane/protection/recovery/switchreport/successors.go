@@ -24,7 +24,10 @@ func removalName(of record.Identity) string { return record.ShortHash(of.Key()) 
 
 // NoteLeaving keeps what the reports need of a resource that is about to be deleted, retained or forgotten.
 func (s *Service) NoteLeaving(ctx context.Context, r core.Resource, forgets bool) error {
-	status := record.StatusOf(r)
+	status, err := resource.ReadStatus(r)
+	if err != nil {
+		return err
+	}
 	neverRan := status.Data.HasNoUser() && status.Drift == nil // It may have volumes all the same.
 	departs := r.Owner.Kind == "Recipe" && !status.Existing && (len(status.Data.Stores()) > 0 || neverRan)
 
@@ -141,8 +144,13 @@ func (s successorSearch) follow(ctx context.Context, d abandonment.Departure) er
 		return err
 	}
 
+	data, err := abandonment.Of(now)
+	if err != nil {
+		return err
+	}
+
 	requested := !now.ID.IsZero() && !resource.IsRetained(now)
-	switch isBack := requested && (same || abandonment.Overlap(abandonment.Of(now).Stores(), d.Data.Stores())); {
+	switch isBack := requested && (same || abandonment.Overlap(data.Stores(), d.Data.Stores())); {
 	case isBack && !d.Successor.IsZero():
 		return s.service.endSuccession(ctx, d)
 	case isBack && !same:
@@ -231,7 +239,14 @@ func (s *Service) findSuccessor(ctx context.Context, d abandonment.Departure, pe
 	}
 
 	for _, peer := range peers {
-		if peer.Owner.ClusterNamespace() != d.Namespace || !eventFor(peer).IsSucceeded(abandonment.Of(peer)) {
+		if peer.Owner.ClusterNamespace() != d.Namespace {
+			continue
+		}
+		data, err := abandonment.Of(peer)
+		if err != nil {
+			return err
+		}
+		if !eventFor(peer).IsSucceeded(data) {
 			continue
 		}
 		anew, err := s.IsMadeAnew(ctx, d)
@@ -246,10 +261,10 @@ func (s *Service) findSuccessor(ctx context.Context, d abandonment.Departure, pe
 			return err
 		}
 
-		err = s.applyFrom(ctx, peer.ID, func(stored core.Resource) abandonment.Event {
+		err = s.applyFrom(ctx, peer.ID, func(stored core.Resource, data abandonment.State) abandonment.Event {
 			e := eventFor(stored)
 			e.Reported = reported
-			if reported || e.IsSucceeded(abandonment.Of(stored)) {
+			if reported || e.IsSucceeded(data) {
 				d.Successor = peer.ID
 			}
 			return e

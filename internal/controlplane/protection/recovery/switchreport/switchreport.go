@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
@@ -24,7 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/store/records"
 )
 
-// This file lists the switches to empty volumes that the statuses of resources hold, and lets their writers acknowledge them.
+// This file caches the switches to empty volumes that the statuses of resources hold, and lets their writers acknowledge them.
 
 // Service finds, lists and ends the reports.
 type Service struct {
@@ -63,11 +62,12 @@ func summaryOf[T any](r records.Record[T]) T { return r.Summary }
 type report struct {
 	ID, environment core.ID
 	Switches        []abandonment.Switch
-	shown           []arm.Abandonment
-	// Refused means that its next run would lose data.
-	Refused bool
-	// Terminating has a message if its pods run on deleted claims.
-	Terminating arm.TerminatingData
+	// subject has the parts of the resource that describe its switches.
+	subject core.Resource
+	// unreadable is the error for a damaged status, which may have any switch.
+	unreadable error
+	// Refused means that its next run would lose data, and Terminating that its pods run on deleted claims.
+	Refused, Terminating bool
 	// opensService is as in [abandonment.State.OpensService].
 	opensService bool
 }
@@ -76,29 +76,23 @@ type report struct {
 type Reports map[string]report
 
 func (all Reports) add(r core.Resource) {
-	var status struct {
-		Data                    abandonment.State
-		Refused, PVCTerminating string
-	}
-	if json.Unmarshal(r.Status, &status) != nil {
+	data, err := abandonment.Of(r)
+	if err != nil {
+		all[r.ID.Key()] = report{ID: r.ID, environment: r.Environment, unreadable: err}
 		return
 	}
-	if resource.IsRetained(r) { // Nobody requests it, but its database still runs.
-		status.Refused = ""
-	}
-	switches := status.Data.Reported(r)
-	if len(switches) == 0 && status.Refused == "" && status.PVCTerminating == "" && !status.Data.OpensService() {
-		return
-	}
+	var status struct{ Refused, PVCTerminating string }
+	_ = json.Unmarshal(r.Status, &status) // The status of a row that is no resource may be empty, or have another form.
 
-	shown := status.Data.Shown(r)
-	for i := range shown {
-		shown[i].Application, shown[i].Environment = r.Application.String(), r.Environment.String()
+	next := report{
+		ID: r.ID, environment: r.Environment, Switches: data.Reported(r), opensService: data.OpensService(),
+		subject: core.Resource{ID: r.ID, Application: r.Application, Environment: r.Environment, Owner: r.Owner, Tags: r.Tags},
+		// Nobody requests a retained resource, but its database still runs.
+		Refused: status.Refused != "" && !resource.IsRetained(r), Terminating: status.PVCTerminating != "",
 	}
-	terminating := arm.TerminatingData{
-		ResourceID: r.ID.String(), Application: r.Application.String(), Environment: r.Environment.String(), Message: status.PVCTerminating,
+	if len(next.Switches) > 0 || next.Refused || next.Terminating || next.opensService {
+		all[r.ID.Key()] = next
 	}
-	all[r.ID.Key()] = report{r.ID, r.Environment, switches, shown, status.Refused != "", terminating, status.Data.OpensService()}
 }
 
 // newReports returns a cache that reads nothing until somebody asks.
@@ -127,37 +121,20 @@ func (s *Service) newReports() *changefeed.Cache[Reports] {
 	})
 }
 
-// List returns the switches of the resources that the caller may read, the newest first.
-func (s *Service) List(ctx context.Context) ([]arm.Abandonment, error) {
-	all, err := s.Statuses.Get(ctx)
-	found, reads := []arm.Abandonment{}, auth.Viewer(ctx)
-	for _, r := range all {
-		if reads(r.ID) {
-			found = append(found, r.shown...)
-		}
-	}
-
-	kept, _, keptErr := s.openKeptSwitches(ctx)
-	for name, o := range kept {
-		if !slices.ContainsFunc(found, func(a arm.Abandonment) bool { return a.Name == name }) && s.MayReach(ctx, auth.Read, o) {
-			found = append(found, o.shown())
-		}
-	}
-
-	slices.SortFunc(found, func(a, b arm.Abandonment) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Name, b.Name)) })
-	return found, cmp.Or(err, keptErr)
-}
-
 // Acknowledge ends the report of one switch of a resource. It deletes nothing, and ends no recovery window.
 func (s *Service) Acknowledge(ctx context.Context, id core.ID, name string) error {
 	stored, err := s.Records.Resource(ctx, id)
 	if err != nil {
 		return err
 	}
-	hasIt := func(r core.Resource) bool {
-		return slices.ContainsFunc(abandonment.Of(r).Switches(), func(sw abandonment.Switch) bool { return sw.Name(id) == name })
+	data, err := abandonment.Of(stored)
+	if err != nil {
+		return err
 	}
-	isOwn := hasIt(stored)
+	hasIt := func(data abandonment.State) bool {
+		return slices.ContainsFunc(data.Switches(), func(sw abandonment.Switch) bool { return sw.Name(id) == name })
+	}
+	isOwn := hasIt(data)
 	wasKept, err := s.endKeptSwitches(ctx, func(o KeptSwitch) bool {
 		return o.Switch.Name(id) == name && (isOwn || s.MayReach(ctx, auth.Operate, o))
 	})
@@ -166,8 +143,8 @@ func (s *Service) Acknowledge(ctx context.Context, id core.ID, name string) erro
 	}
 
 	missing := false
-	err = s.applyFrom(ctx, id, func(stored core.Resource) abandonment.Event {
-		missing = !hasIt(stored)
+	err = s.applyFrom(ctx, id, func(_ core.Resource, data abandonment.State) abandonment.Event {
+		missing = !hasIt(data)
 		return abandonment.Acknowledged{Resource: id, Name: name}
 	})
 	if missing {

@@ -27,7 +27,11 @@ func (s *Service) WasUnused(ctx context.Context, of record.Identity) (bool, erro
 func (s *Service) NoteUse(ctx context.Context, user core.Resource) (failure error) {
 	edges, _ := s.Provider.Outline(user)
 	edges = slices.DeleteFunc(edges, func(e core.Edge) bool { return e.Kind != core.EdgeConnection })
-	switches := abandonment.Of(user).Switches()
+	data, err := abandonment.Of(user)
+	if err != nil {
+		return err
+	}
+	switches := data.Switches()
 	for _, target := range distinctTargets(edges) {
 		e, names := abandonment.UserConnected{User: user.ID}, abandonment.ConnectionsTo(target, edges)
 		for _, sw := range switches {
@@ -62,8 +66,7 @@ func (s *Service) takeBackUse(ctx context.Context, user core.Resource) (failure 
 
 	edges, _ := s.Provider.Outline(user)
 	for _, target := range distinctTargets(edges) {
-		err := s.applyFrom(ctx, target, func(stored core.Resource) abandonment.Event {
-			data := abandonment.Of(stored)
+		err := s.applyFrom(ctx, target, func(_ core.Resource, data abandonment.State) abandonment.Event {
 			return abandonment.UserDeleted{User: user.ID, NeverStarted: data.OnlyUser().Equal(user.ID) && s.OnlyUserNeverStarted(ctx, data)}
 		})
 		failure = cmp.Or(failure, record.IgnoreRace(err))

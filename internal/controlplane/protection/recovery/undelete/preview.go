@@ -74,9 +74,13 @@ func (s *Service) Preview(
 	if err != nil {
 		return stored, u, err
 	}
+	data, err := abandonment.Of(stored)
+	if err != nil {
+		return stored, u, err
+	}
 	awaited, err := p.Clusters.AwaitedVolumes(ctx, from)
 	u = admission.Undeletion{Record: s.Records.Table.ID(from.Name), Changes: e.changes(), Awaited: len(awaited) > 0, Home: from.Home}
-	u.Reverses = p.Settings.KeepsRemovedData() && abandonment.Of(stored).IsReversedBy(from.MembersOf(e.returning), s.Now())
+	u.Reverses = p.Settings.KeepsRemovedData() && data.IsReversedBy(from.MembersOf(e.returning), s.Now())
 	for _, v := range e.returning {
 		if slices.Contains(named, v.Name) || len(e.restarted) > 0 {
 			u.Volumes = append(u.Volumes, core.KubernetesID(v.Cluster, "", "", "PersistentVolume", v.Name))
