@@ -53,7 +53,7 @@ test('the first page counts, filters and sorts 300 applications, and loads no mo
   await expect(problem).toContainText('<b>much</b>');
   expect((await problem.boundingBox())!.height).toBeLessThan(30);
   expect(requests.filter((url) => /Graph|elk|topology(?!\?summary=true)/.test(url))).toEqual([]);
-  const forMarks = /\/(permissions|drift|plans|abandonedData)\?/;
+  const forMarks = /\/(permissions|drift|plans|findings)\?/;
   const forTabs = /\/(teams|deploymentStacks|deletedResources|effectiveRecipes|recipePacks)\?/;
   expect(requests.filter((url) => url.includes('/planes/') && !forMarks.test(url) && !forTabs.test(url))).toEqual([]);
   await expectAccessible(page);

@@ -50,15 +50,13 @@ test('an application whose plan waits comes before the other ready ones', () => 
   expect(sortApplications([...applicationsOf(marked).values()], '').map(({ name }) => name)).toEqual(['shop', 'blog']);
 });
 
-test('abandoned data marks its resource and what contains that', () => {
-  const abandoned = [{ name: 'a', resourceId: '/API', application, environment, time: '', message: '' }];
-  const marked = [...withMarks(nodes, { drift: [], plans: [], abandoned }).values()].filter((node) => node.abandoned);
-  expect(marked.map(({ name }) => name)).toEqual(['staging', 'shop', 'api']);
-});
-
-test('a problem of backups marks its database and what contains that, and changes no health', () => {
-  const backups = { problem: { reason: 'BackupFailed', message: '', nextStep: '' } };
-  const failing = new Map(nodes).set('/api', { ...nodes.get('/api')!, backups });
-  const marked = [...withMarks(failing, { drift: [], plans: [] })].filter(([, node]) => node.unprotected);
-  expect(marked.map(([key, { health }]) => health === nodes.get(key)!.health)).toEqual([true, true, true]);
+test('a finding marks its subject and what contains that, unless it is a note, and changes no health', () => {
+  const markedBy = (severity: string) => {
+    const subject = { id: '/API', application, environment };
+    const findings = [{ subject, severity, source: 'any', reason: 'OfAnyKind', summary: '' }];
+    return [...withMarks(nodes, { drift: [], plans: [], findings }).values()].filter((node) => node.findings);
+  };
+  expect(markedBy('warning').map(({ name }) => name)).toEqual(['staging', 'shop', 'api']);
+  expect(markedBy('error').map(({ health }) => health)).toEqual(['Ready', 'Ready', 'Ready']);
+  expect(markedBy('note')).toEqual([]);
 });

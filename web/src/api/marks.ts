@@ -1,5 +1,5 @@
 import { keyOf, nameOf } from './client.ts';
-import type { Abandonment, DriftReport, Plan, TopologyNode } from './types.gen.ts';
+import type { DriftReport, Finding, Plan, TopologyNode, Unanswered } from './types.gen.ts';
 
 /** What a page shows in place of the health Ready for something that has drifted. The server never sends it. */
 export const DRIFTED = 'Drifted';
@@ -10,10 +10,8 @@ export interface MarkedNode extends TopologyNode {
   drift?: string;
   /** The names of the plans that would change the node or its members, and that wait for approval. */
   plans?: string[];
-  /** The node or one of its members has switched to an empty database. */
-  abandoned?: boolean;
-  /** The databases whose backups have a problem, among the node and its members. */
-  unprotected?: TopologyNode[];
+  /** The findings of the node and of its members that get a mark. */
+  findings?: Finding[];
 }
 
 export interface Marks {
@@ -21,8 +19,14 @@ export interface Marks {
   drift: DriftReport[];
   /** The plans that wait for approval. */
   plans: Plan[];
-  /** The switches to empty databases that have been neither undone nor acknowledged. */
-  abandoned?: Abandonment[];
+  /** What needs attention, and the sources of that which have not answered. */
+  findings?: Finding[];
+  unanswered?: Unanswered[];
+}
+
+/** Reports whether a finding gets a mark. A note needs none, and drift already shows as the health of its node. */
+export function needsMark({ severity, source }: Finding): boolean {
+  return severity !== 'note' && source !== 'drift';
 }
 
 /** Describes a report by its first change. The server's summary has the whole path and the time, which a line cannot hold. */
@@ -40,10 +44,9 @@ export function driftOf({ summary = '', objects = [], omitted = 0 }: DriftReport
 /** Adds marks to the nodes that they concern, and to the applications and environments of those. */
 export function withMarks(
   nodes: ReadonlyMap<string, TopologyNode>,
-  { drift, plans, abandoned = [] }: Marks,
+  { drift, plans, findings = [] }: Marks,
 ): ReadonlyMap<string, MarkedNode> {
-  const databases = [...nodes.values()].filter(({ backups }) => backups?.problem);
-  if (!drift.length && !plans.length && !abandoned.length && !databases.length) return nodes;
+  if (!drift.length && !plans.length && !findings.some(needsMark)) return nodes;
   const marked = new Map<string, MarkedNode>(nodes);
   const change = (id: string | undefined, fields: (node: MarkedNode) => Partial<MarkedNode>) => {
     const node = marked.get(keyOf(id));
@@ -60,12 +63,10 @@ export function withMarks(
     for (const object of objects) markDrift(object.id, 'It differs from what Radial has applied.');
     for (const container of [application, environment]) markDrift(container, `${nameOf(id)} has drifted.`);
   }
-  for (const { resourceId, application, environment } of abandoned) {
-    for (const id of [resourceId, application, environment]) change(id, () => ({ abandoned: true }));
-  }
-  for (const database of databases) {
-    for (const id of [database.id, database.application, database.environment]) {
-      change(id, ({ unprotected = [] }) => ({ unprotected: [...unprotected, database] }));
+  for (const finding of findings.filter(needsMark)) {
+    const { id, application, environment } = finding.subject;
+    for (const key of [id, application, environment]) {
+      change(key, ({ findings = [] }) => ({ findings: [...findings, finding] }));
     }
   }
   for (const plan of plans) {

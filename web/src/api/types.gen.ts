@@ -5,25 +5,6 @@ export interface APIVersion {
   rulesInactive?: boolean;
 }
 
-export interface Abandonment {
-  name: string;
-  resourceId: string;
-  application?: string;
-  environment?: string;
-  namespace?: string;
-  connection?: string;
-  from?: string;
-  time: string;
-  lost?: boolean;
-  held?: boolean;
-  summary?: string;
-  message: string;
-}
-
-export interface AbandonmentList {
-  value: Abandonment[];
-}
-
 export interface ActionOnUnmanage {
   resources: string;
   resourceGroups: string;
@@ -50,6 +31,7 @@ export interface BackupProblem {
   reason: string;
   message: string;
   nextStep: string;
+  command?: string;
 }
 
 export interface BackupStatus {
@@ -388,12 +370,13 @@ export interface Explanation {
   chain: Cause[];
   possibleCauses?: Cause[];
   nextStep?: string;
+  commands?: string[];
+  plans?: string[];
   operation?: Operation;
   rollout?: RolloutRef;
   events?: Event[];
   cloud?: Cause[];
-  drift?: Cause[];
-  abandoned?: Cause[];
+  findings?: Finding[];
   warnings?: Cause[];
   backups?: ResourceBackups[];
   skipped?: string[];
@@ -412,6 +395,25 @@ export interface FieldChange {
   before?: string;
   after?: string;
   hidden?: boolean;
+}
+
+export interface Finding {
+  subject: Subject;
+  source: string;
+  reason: string;
+  severity: string;
+  summary: string;
+  nextStep?: string;
+  command?: string;
+  time?: string;
+  plan?: string;
+  entry?: string;
+  token?: string;
+}
+
+export interface FindingList {
+  value: Finding[];
+  unanswered?: Unanswered[];
 }
 
 export interface FoundEdge {
@@ -513,23 +515,6 @@ export interface PackReference {
   id: string;
   code?: string;
   message?: string;
-}
-
-export interface PendingResourceDeletion {
-  resourceId: string;
-  application?: string;
-  environment?: string;
-  owner: Owner;
-  since: string;
-  usedBy?: string;
-  plan?: string;
-  planState?: string;
-  message: string;
-  nextStep: string;
-}
-
-export interface PendingResourceDeletionList {
-  value: PendingResourceDeletion[];
 }
 
 export interface Permissions {
@@ -947,6 +932,15 @@ export interface StackWhatIfResult {
   status: string;
 }
 
+export interface Subject {
+  id?: string;
+  application?: string;
+  environment?: string;
+  owner?: Owner;
+  retained?: boolean;
+  namespace?: string;
+}
+
 export interface TeamProperties {
   environmentId: string;
   namespace?: string;
@@ -1009,6 +1003,12 @@ export interface TypedValue {
   type: string;
   value?: unknown;
   isNull?: boolean;
+}
+
+export interface Unanswered {
+  source: string;
+  cluster?: string;
+  message: string;
 }
 
 export interface Undo {

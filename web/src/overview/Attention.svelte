@@ -1,21 +1,24 @@
-<!-- @component Links to what needs a person although it may be healthy: abandoned data, waiting plans and drift. -->
+<!-- @component Links to what needs a person although it may be healthy: findings, waiting plans and drift. -->
 <script lang="ts">
-  import type { Marks } from '../api/marks.ts';
+  import { needsMark, type Marks } from '../api/marks.ts';
   import Icon from '../components/Icon.svelte';
   import { href } from '../shell/address.svelte.ts';
 
   let { marks }: { marks: Marks } = $props();
   const waiting = $derived(marks.plans.length);
   const drifted = $derived(marks.drift.length);
-  const switches = $derived(marks.abandoned?.length ?? 0);
+  const findings = $derived(marks.findings?.filter(needsMark).length ?? 0);
 </script>
 
-{#if switches}
+{#if findings}
   <a class="mark bad" href={href({ page: 'recovery' })}>
     <Icon name="warn" />
-    {switches}
-    {switches > 1 ? 'switches to empty databases' : 'switch to an empty database'}
+    {findings}
+    {findings > 1 ? 'findings need' : 'finding needs'} attention
   </a>
+{/if}
+{#if marks.unanswered?.length}
+  <a class="mark warn" href={href({ page: 'recovery' })}><Icon name="warn" /> Not everything was checked</a>
 {/if}
 {#if waiting}
   <a class="mark plan" href={href({ page: 'plans' })}>

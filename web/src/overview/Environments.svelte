@@ -49,7 +49,7 @@
         {:else}
           <span class="muted">None</span>
         {/if}
-        {#if node.plans || node.abandoned || node.unprotected}<Marks node={{ ...node, drift: undefined }} />{/if}
+        {#if node.plans || node.findings}<Marks node={{ ...node, drift: undefined }} />{/if}
       </td>
       <td>{applications.reduce((sum, a) => sum + a.workloads, 0)}</td>
       <td>{applications.reduce((sum, a) => sum + a.resources, 0)}</td>

@@ -1,25 +1,18 @@
-<!-- @component Links to the abandoned data, the failing backups and the waiting plans of a node, and to its drift unless its health already says that. -->
+<!-- @component Links to the findings and the waiting plans of a node, and to its drift unless its health already says that. -->
 <script lang="ts">
   import { DRIFTED, type MarkedNode } from '../api/marks.ts';
   import Icon from '../components/Icon.svelte';
   import { href } from '../shell/address.svelte.ts';
-  import { nodePage } from './links.ts';
 
-  let {
-    node,
-  }: { node: Pick<MarkedNode, 'id' | 'health' | 'drift' | 'plans' | 'abandoned' | 'unprotected'> | undefined } =
-    $props();
+  let { node }: { node: Pick<MarkedNode, 'id' | 'health' | 'drift' | 'plans' | 'findings'> | undefined } = $props();
   const plans = $derived(node?.plans ?? []);
-  const unprotected = $derived(node?.unprotected ?? []);
+  const findings = $derived(node?.findings ?? []);
 </script>
 
-{#if node?.abandoned}
-  <a class="mark bad" href={href({ page: 'recovery' })}><Icon name="warn" /> Data abandoned</a>
-{/if}
-{#if unprotected[0]}
-  <a class="mark warn" href={nodePage(unprotected[0])} title={unprotected[0].backups?.problem?.message}>
+{#if findings[0]}
+  <a class="mark bad" href={href({ page: 'recovery' })} title={findings[0].summary}>
     <Icon name="warn" />
-    {unprotected.length > 1 ? `${unprotected.length} backup problems` : 'Backup problem'}
+    {findings.length > 1 ? `${findings.length} findings` : 'Needs attention'}
   </a>
 {/if}
 {#if node?.drift && node.health !== DRIFTED}

@@ -136,10 +136,10 @@ export function filterApplications(applications: Application[], health: string, 
 /** The titles of the orders, by the value of the parameter `sort`. */
 export const orders = { '': 'Worst first', name: 'By name', size: 'Largest first' };
 
-/** Returns a number that is higher for worse health. It is 0 only if the application is ready and no plan or backup needs a person. */
+/** Returns a number that is higher for worse health. It is 0 only if the application is ready and no plan or finding needs a person. */
 export function urgencyOf(application: Application): number {
-  const { plans, unprotected } = marksOf(application);
-  return 2 * severityOf(application.health) + Number(Boolean(plans?.length || unprotected?.length));
+  const { plans, findings } = marksOf(application);
+  return 2 * severityOf(application.health) + Number(Boolean(plans?.length || findings?.length));
 }
 
 export function sortApplications(applications: Application[], order: string): Application[] {
@@ -162,7 +162,7 @@ export function runnersOf({ members }: Application): MarkedNode[] {
 export function marksOf({ node, members, health, environment }: Application) {
   if (node) return node;
   const plans = [...new Set(members.flatMap(({ plans = [] }) => plans))];
-  return { id: environment, health, plans, unprotected: members.flatMap(({ unprotected = [] }) => unprotected) };
+  return { id: environment, health, plans, findings: members.flatMap(({ findings = [] }) => findings) };
 }
 
 /** Returns the time of the oldest among the last backups of an application, unless a scheduled one is still missing. */

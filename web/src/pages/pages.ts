@@ -1,11 +1,12 @@
 import type { Component } from 'svelte';
 import { CORE_VERSION, PLANE, SYSTEM, type Client } from '../api/client.ts';
+import { needsMark } from '../api/marks.ts';
 import type { DeletedList, Permissions } from '../api/types.gen.ts';
 import { address } from '../shell/address.svelte.ts';
 import { Code } from '../shell/code.svelte.ts';
+import { shownTopology } from '../shell/session.svelte.ts';
 import { DRIFT } from './drift/drift.ts';
 import { PLANS } from './plans/plans.ts';
-import { ABANDONED } from './recovery/abandoned.svelte.ts';
 import { DELETED } from './recovery/recovery.ts';
 import { STACK_VERSION, STACKS } from './stacks/stacks.ts';
 import { TEAMS } from './teams/teams.ts';
@@ -31,8 +32,10 @@ function lists(path: string, apiVersion?: string): Check {
 }
 
 const hasRecoveries: Check = async (api, signal) => {
+  const { findings = [], unanswered = [] } = shownTopology().marks;
+  if (findings.some(needsMark) || unanswered.length) return true;
   const { value, unreachable = [] } = await api.json<DeletedList>(DELETED, { signal });
-  return value.length + unreachable.length > 0 || lists(ABANDONED)(api, signal);
+  return value.length + unreachable.length > 0;
 };
 const hasPacks = lists(`${PLANE}/providers/Radius.Core/recipePacks`, CORE_VERSION);
 /** This list has one entry for each environment of either type. */

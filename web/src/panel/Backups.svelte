@@ -1,8 +1,7 @@
-<!-- @component Shows the last backup and the last proof of a database, and what is wrong with them. -->
+<!-- @component Shows the last backup and the last proof of a database. Their problem is among its findings. -->
 <script lang="ts">
   import type { BackupStatus } from '../api/types.gen.ts';
   import Time from '../components/Time.svelte';
-  import NextStep from './NextStep.svelte';
 
   let { status }: { status: BackupStatus } = $props();
   const times = $derived({ 'Last good backup': status.lastBackup, 'Last verified': status.lastProof });
@@ -19,10 +18,6 @@
     {/each}
   </dl>
   {#if !status.scheduled}<p class="muted">Radial has no backup scheduled for it.</p>{/if}
-  {#if status.problem}
-    <p class="warn">{status.problem.message}.</p>
-    <NextStep text={status.problem.nextStep} />
-  {/if}
 </section>
 
 <style>

@@ -2,11 +2,18 @@
 <script lang="ts">
   import { nameOf } from '../api/client.ts';
   import type { Explanation } from '../api/types.gen.ts';
+  import Findings from '../findings/Findings.svelte';
   import NodeLink from '../overview/NodeLink.svelte';
   import { withoutRepeats } from './chain.ts';
   import NextStep from './NextStep.svelte';
 
   let { explanation }: { explanation: Explanation } = $props();
+
+  const root = $derived(explanation.chain.at(-1));
+  // The chain already shows a finding that is its root cause.
+  const findings = $derived(
+    explanation.findings?.filter(({ subject, reason }) => subject.id !== root?.id || reason !== root?.reason) ?? [],
+  );
 </script>
 
 {#if explanation.ready}
@@ -25,7 +32,8 @@
     {/each}
   </ol>
 {/if}
-{#if explanation.nextStep}<NextStep text={explanation.nextStep} />{/if}
+{#if explanation.nextStep}<NextStep text={explanation.nextStep} commands={explanation.commands} />{/if}
+<Findings {findings} />
 {#each explanation.warnings ?? [] as { kind, name, message }, i (i)}
   <p><strong class="warn">Warning:</strong> {nameOf(kind)} {name}: {message}</p>
 {/each}

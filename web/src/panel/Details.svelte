@@ -21,7 +21,6 @@
   import Clients from './Clients.svelte';
   import Database from './Database.svelte';
   import Deletion from './Deletion.svelte';
-  import Abandoned from '../pages/recovery/Abandoned.svelte';
   import Drift from './Drift.svelte';
   import EntryPoints from './EntryPoints.svelte';
   import Facts from './Facts.svelte';
@@ -54,7 +53,9 @@
     () => {
       const chain = explanation.value?.chain.map((cause) => keyOf(cause.id)) ?? [];
       const keys = reachable(graph.nodes, [keyOf(explained), ...chain]);
-      return graph.revisionOf([...keys].filter((key) => graph.nodes.has(key)).sort());
+      const nodes = graph.revisionOf([...keys].filter((key) => graph.nodes.has(key)).sort());
+      // A finding may come or go without any change of a node.
+      return `${nodes} ${topology.marks.findings?.map(({ summary }) => summary)}`;
     },
   );
   const resource = query(
@@ -119,7 +120,6 @@
 {:else if node.reason && !healthy}
   <p class="notice">{node.reason}</p>
 {/if}
-<Abandoned id={drifting || id} />
 {#if node.entryPoints}<EntryPoints entryPoints={node.entryPoints} />{/if}
 {#if node.backups || (isResource && node.layer === 'resource')}<Database {node} />{/if}
 {#if hasClients}<Clients {node} />{/if}

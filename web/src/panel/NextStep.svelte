@@ -1,11 +1,9 @@
 <!-- @component Shows the one thing to do about a problem, with its commands ready to copy. -->
 <script lang="ts">
   import Command from '../components/Command.svelte';
-  import { commandsIn } from '../components/commands.ts';
 
-  let { text }: { text: string } = $props();
+  let { text, commands = [] }: { text: string; commands?: string[] } = $props();
 
-  const commands = $derived(commandsIn(text));
   // The box of the only command completes a sentence that ends with it.
   const advice = $derived(
     commands.length === 1 && text.endsWith(commands[0]!) ? text.slice(0, -commands[0]!.length) : text,
@@ -15,7 +13,7 @@
 <div class="notice" role="note" aria-label="Next step">
   <strong>Next step</strong>
   <div class="sentence">{advice}</div>
-  {#each commands as command (command)}<Command text={command} />{/each}
+  {#each commands as command, i (i)}<Command text={command} />{/each}
 </div>
 
 <style>

@@ -2,13 +2,13 @@ import { untrack } from 'svelte';
 import { longPoll } from '../api/longpoll.svelte.ts';
 import type { Query } from '../api/query.svelte.ts';
 import type { DriftList, PlanList } from '../api/types.gen.ts';
+import { followFindings } from '../findings/findings.svelte.ts';
 import { readDrift } from '../pages/drift/drift.ts';
 import { readPlans, WAITING } from '../pages/plans/plans.ts';
-import { followAbandoned } from '../pages/recovery/abandoned.svelte.ts';
 import { api, shownTopology, summary, topology } from './session.svelte.ts';
 
 /**
- * Follows the drift, the waiting plans and the abandoned data of the whole installation, and marks the topologies
+ * Follows the drift, the waiting plans and the findings of the whole installation, and marks the topologies
  * with them. Call it while a component initializes.
  */
 export function followMarks(): { drift: Query<DriftList> } {
@@ -17,16 +17,17 @@ export function followMarks(): { drift: Query<DriftList> } {
   const drift = longPoll<DriftList>((known, o) => readDrift(api, '', known, o), refused);
   const query = { state: WAITING, affected: 'true' };
   const plans = longPoll<PlanList>((known, o) => readPlans(api, known, { ...o, query }), refused);
-  const abandoned = followAbandoned();
+  const findings = followFindings();
   // Most responses change nothing, and new marks would make every page compute its nodes again.
   const names = (list?: { value: { name: string }[] }) => list?.value.map(({ name }) => name) ?? [];
-  const revision = $derived(`${drift.value?.revision} ${names(plans.value)} ${names(abandoned.value)}`);
+  const revision = $derived(`${drift.value?.revision} ${names(plans.value)} ${JSON.stringify(findings.value)}`);
   $effect.pre(() => {
     void revision;
     topology.marks = summary.marks = untrack(() => ({
       drift: drift.value?.value.filter((report) => report.summary) ?? [],
       plans: plans.value?.value ?? [],
-      abandoned: abandoned.value?.value,
+      findings: findings.value?.value,
+      unanswered: findings.value?.unanswered,
     }));
   });
   return { drift };

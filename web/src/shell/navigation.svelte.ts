@@ -36,8 +36,9 @@ export function followTabs(isPainted: () => boolean): (page: Page) => boolean {
   query(
     async (signal) => connected && untrack(() => check(signal)),
     () => {
-      const { drift, plans, abandoned } = shownTopology().marks;
-      return [address.get('page'), address.get('id'), drift.length, plans.length, abandoned?.length].join();
+      const { drift, plans, findings, unanswered } = shownTopology().marks;
+      const counts = [drift, plans, findings, unanswered].map((list) => list?.length ?? 0);
+      return [address.get('page'), address.get('id'), ...counts].join();
     },
   );
   return (page) => !page.hasContent || filled.has(page) || page.name === address.get('page');

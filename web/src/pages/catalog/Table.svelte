@@ -2,21 +2,21 @@
 <script lang="ts" generics="T">
   import type { Snippet } from 'svelte';
   import Command from '../../components/Command.svelte';
-  import { commandsIn } from '../../components/commands.ts';
   import { address } from '../../shell/address.svelte.ts';
 
   interface Props {
     label: string;
     columns: string[];
     rows: T[];
-    /** The text that replaces a table without rows. A command that it names can be copied. */
+    /** The text that replaces a table without rows, and the command that it names, whose help can be copied. */
     empty?: string;
+    command?: string;
     /** Returns the texts of a row that the filter searches. At most one table of a view has it. */
     text?: (row: T) => (string | undefined)[];
     /** The cells of a row. */
     children: Snippet<[T]>;
   }
-  let { label, columns, rows, empty = 'None.', text, children }: Props = $props();
+  let { label, columns, rows, empty = 'None.', command, text, children }: Props = $props();
 
   const PAGE_SIZE = 50;
   let ownPage = $state(1);
@@ -76,7 +76,7 @@
 {:else}
   <div class="card">
     <span class="muted">{rows.length ? 'Nothing matches the filter.' : empty}</span>
-    {#each rows.length ? [] : commandsIn(empty) as command (command)}<Command text="{command} --help" />{/each}
+    {#if command && !rows.length}<Command text="{command} --help" />{/if}
   </div>
 {/if}
 {#if pages > 1}

@@ -66,6 +66,7 @@
         columns={['Name', 'State', 'Version', 'Last seen', 'Credential age', 'Nodes in the graph']}
         {rows}
         empty={loading ? 'Loading…' : 'There are no clusters to show. Add a member with radial cluster register.'}
+        command={loading ? undefined : 'radial cluster register'}
         text={({ name, member }) => [name, member?.state, member?.version]}
       >
         {#snippet children({ name, member })}

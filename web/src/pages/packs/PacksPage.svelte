@@ -49,6 +49,7 @@
             columns={['Name', 'Group', 'Recipes', 'Environments']}
             rows={packs}
             empty="There are no packs that you may see. Create one with radial recipe-pack."
+            command="radial recipe-pack"
             text={(p) => [p.name, groupOf(p.id), ...p.recipes.map((r) => r.type), ...p.environments.map((e) => e.name)]}
           >
             {#snippet children(row)}

@@ -21,6 +21,7 @@
       columns={['Plan', 'State', 'Changes', 'Author', 'Created']}
       rows={byUrgency(value)}
       empty="There are no plans that you may see. Learn how to save one with radial plan."
+      command="radial plan"
       text={(p) => [p.name, titleOf(p), groupOf(p.target), p.state, p.author, p.reason ?? '']}
     >
       {#snippet children(plan)}

@@ -17,6 +17,7 @@
   columns={['Recipe', 'Environments', 'Template', 'Resources']}
   rows={groupCopies(recipes)}
   empty="There are no recipes. Add one with radial recipe register."
+  command="radial recipe register"
   text={(copies) =>
     copies.flatMap((r) => [
       r.name,

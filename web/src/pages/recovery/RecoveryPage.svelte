@@ -6,14 +6,13 @@
   import Loaded from '../../components/Loaded.svelte';
   import OperationProgress from '../../components/OperationProgress.svelte';
   import Time from '../../components/Time.svelte';
+  import AllFindings from '../../findings/AllFindings.svelte';
   import { clip } from '../../forms/text.ts';
   import { api } from '../../shell/session.svelte.ts';
   import Frame from '../catalog/Frame.svelte';
   import { groupOf } from '../catalog/ids.ts';
   import { live } from '../catalog/live.svelte.ts';
   import Table from '../catalog/Table.svelte';
-  import Abandoned from './Abandoned.svelte';
-  import PendingDeletions from './PendingDeletions.svelte';
   import { DELETED, formatBytes } from './recovery.ts';
 
   const deleted = live(
@@ -39,8 +38,7 @@
 </script>
 
 <Frame title="Recovery" about="The data of deleted resources and stacks, which can still be brought back.">
-  <Abandoned />
-  <PendingDeletions />
+  <AllFindings />
   <Loaded query={deleted}>
     {#snippet children({ value: entries, bytes, unreachable })}
       {#if unreachable?.length}

@@ -21,6 +21,7 @@
     columns={['Service', 'Status', 'Project', 'Instances', 'Bucket']}
     {rows}
     empty="There are no services that you may see. Add one with radial services apply."
+    command="radial services apply"
     text={(s) => [s.name, s.project, s.service.image, statusOf(s).value, s.status?.objectStorage?.bucket]}
   >
     {#snippet children(row)}

@@ -19,6 +19,7 @@
       columns={['Name', 'State', 'Group', 'Resources', 'Deny settings']}
       {rows}
       empty="There are no stacks that you may see. Create one with radial stack apply."
+      command="radial stack apply"
       text={(s) => [s.name, groupOf(s.id), s.properties.provisioningState, s.properties.description]}
     >
       {#snippet children(stack)}

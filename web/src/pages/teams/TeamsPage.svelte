@@ -26,6 +26,7 @@
         columns={['Team', 'Environment', 'Namespace', 'Applications', 'Members']}
         {rows}
         empty="There are no teams that you may see. An administrator can create one with radial team create."
+        command="radial team create"
         text={(t) => [t.name, nameOf(t.properties.environmentId), namespacesOf(t), ...(t.properties.members ?? [])]}
       >
         {#snippet children(team)}

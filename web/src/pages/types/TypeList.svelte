@@ -50,6 +50,7 @@
   {rows}
   text={(type) => [type.name, type.description]}
   empty="Nothing is offered here. An administrator can add a recipe with radial recipe register."
+  command="radial recipe register"
 >
   {#snippet children(row)}
     <td>
