@@ -1,1 +1,0 @@
-import{z as e}from"./index-client-DN8NxgOn.js";import{ot as t,u as n,ut as r}from"./index-BiK3bY0W.js";function i(i,a){return r(async n=>i()?t.json(`${e}/objects`,{query:{id:i()},signal:n}):void 0,()=>i()&&n.revisionOf(a()))}export{i as t};
