@@ -173,7 +173,8 @@ func (s site) testServerWithoutItsPVCs() {
 	s.kubectl("delete", "statefulsets", "--all", "--cascade=orphan")
 	s.kubectl("delete", "pods", "--all")
 
-	s.follow(s.wantDiagnosis("has been deleted, but not its PVCs", "radial resource reconcile db"))
+	_, nextStep, _ := strings.Cut(s.wantDiagnosis("has been deleted, but not its PVCs", "radial resource reconcile db"), "\nNext: ")
+	s.follow(nextStep)
 	s.wantData(1, data)
 	s.i.MustRun(s.T, "why", "recipe/db", "-n", s.name)
 }
