@@ -19,8 +19,9 @@ async function readFindings(signal: AbortSignal): Promise<FindingList> {
   try {
     return await api.json<FindingList>(`${SYSTEM}/findings`, { signal });
   } catch (error) {
-    const hasNoRole = error instanceof ApiError && error.status === 403;
-    return { value: [], unanswered: hasNoRole ? [] : [{ source: 'server', message: (error as Error).message }] };
+    // The page itself tells a user who is not signed in, or has no role.
+    const isRefused = error instanceof ApiError && [401, 403].includes(error.status);
+    return { value: [], unanswered: isRefused ? [] : [{ source: 'server', message: (error as Error).message }] };
   }
 }
 
