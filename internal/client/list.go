@@ -59,7 +59,7 @@ func collect[T any](ctx context.Context, c *Client, path string, query url.Value
 			go func() { _, _ = next() }() // The call below receives the result.
 		}
 		var page arm.Page[T]
-		if err := decodePage(a.body, &page); err != nil {
+		if err := document.Unmarshal(a.body, &page); err != nil {
 			return nil, core.Errorf(core.CodeInternal, "cannot decode the list at %s: %w; is it a Radial server?", path, err)
 		}
 		pages, count = append(pages, page.Value), count+len(page.Value)
@@ -96,62 +96,4 @@ func (c *Client) followLink(ctx context.Context, path, link string) (*response, 
 		return nil, core.Errorf(core.CodeInternal, "the list at %s has an invalid link to its next page: %w", path, err)
 	}
 	return c.call(ctx, http.MethodGet, strings.TrimPrefix(next.Path, c.base.Path), next.Query(), nil, nil)
-}
-
-// decodePage is [document.Unmarshal] for a page. Pages of resources are decoded without reflection, because a list
-// can have a hundred thousand of them.
-func decodePage[T any](body []byte, page *arm.Page[T]) error {
-	if resources, ok := any(page).(*arm.Page[arm.Resource]); ok {
-		r := document.NewReader(body)
-		if read := readResources(r); r.Done() {
-			*resources = read
-			return nil
-		}
-	}
-	return document.Unmarshal(body, page)
-}
-
-func readResources(r *document.Reader) (page arm.Page[arm.Resource]) {
-	for key := range r.Keys() {
-		switch key {
-		case "value":
-			r.Items(func() { page.Value = append(page.Value, readResource(r)) })
-		case "nextLink":
-			page.NextLink = r.Text()
-		default:
-			r.GiveUp()
-		}
-	}
-	return page
-}
-
-func readResource(r *document.Reader) (out arm.Resource) {
-	for key := range r.Keys() {
-		switch key {
-		case "id":
-			out.ID = r.Text()
-		case "name":
-			out.Name = r.Text()
-		case "type":
-			out.Type = r.Text()
-		case "location":
-			out.Location = r.Text()
-		case "tags":
-			out.Tags = map[string]string{}
-			for name := range r.Keys() {
-				out.Tags[name] = r.Text()
-			}
-		case "systemData":
-			out.SystemData = r.Raw()
-		case "properties":
-			out.Properties = r.Object()
-		case "owner":
-			if document.Unmarshal(r.Raw(), &out.Owner) != nil {
-				r.GiveUp()
-			}
-		default:
-			r.GiveUp()
-		}
-	}
-	return out
 }

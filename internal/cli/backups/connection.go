@@ -9,7 +9,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -25,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // This file finds a resource's connection data, and the namespace to which that may go.
@@ -160,9 +160,11 @@ func (c *Cluster) WithLoginSecret(ctx context.Context, s Server, name string) (S
 	if err != nil {
 		return s, fmt.Errorf("cannot read the credentials in namespace %s: %w", s.namespace, err)
 	}
-	// A value that comes from a file may have a byte order mark and the end of a line.
-	value := func(key string) string { return strings.Trim(string(secret.Data[key]), "\ufeff\r\n") }
-	username, password := value(corev1.BasicAuthUsernameKey), value(corev1.BasicAuthPasswordKey)
+	username, usernameErr := document.Line(secret.Data[corev1.BasicAuthUsernameKey])
+	password, passwordErr := document.Line(secret.Data[corev1.BasicAuthPasswordKey])
+	if err := cmp.Or(usernameErr, passwordErr); err != nil {
+		return s, core.Errorf(core.CodeConflict, "cannot read the credentials in the Secret %s/%s: %w", s.namespace, name, err)
+	}
 	if username == "" || password == "" {
 		return s, core.Errorf(core.CodeConflict, "the Secret %s/%s has no credentials: give it the keys username and password", s.namespace, name)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core/cloudnativepg"
 	"github.com/radial-project/radial/internal/engine/backupstate"
 	"github.com/radial-project/radial/internal/product"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 const (
@@ -220,5 +221,7 @@ func (e *examination) accessKey(ctx context.Context, namespace, name string) str
 		e.recordError("keys of buckets", ignoreNotFound(err))
 		return ""
 	}
-	return strings.Trim(string(secret.Data["accountName"]), "\ufeff \t\r\n")
+	account, err := document.Line(secret.Data["accountName"])
+	e.recordError("keys of buckets", err)
+	return strings.TrimSpace(account)
 }

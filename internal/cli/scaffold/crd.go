@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/readiness"
 	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -57,7 +58,7 @@ func ReadCRD(raw []byte, name string) (crd CRD, err error) {
 	case byName[name] == nil:
 		return crd, fmt.Errorf("set --crd to one of its definitions: %s", strings.Join(names, ", "))
 	}
-	text, err := document.Marshal(byName[name])
+	text, err := jsonvalue.Encode(byName[name])
 	if err == nil {
 		err = document.Unmarshal(text, &crd)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core/schema/outline"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -169,7 +170,7 @@ func (d data) render(kind string) (s Scaffold, err error) {
 	}
 	d.Namespace, d.Name, _ = strings.Cut(d.Type, "/")
 	d.Version = d.Today.Format(time.DateOnly) + "-preview"
-	raw, err := document.Marshal(d.Schema)
+	raw, err := jsonvalue.Encode(d.Schema)
 	if err != nil {
 		return s, err
 	}

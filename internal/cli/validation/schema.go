@@ -14,7 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/recipeschema"
-	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // CRDSchema returns the schema of a Recipe of any type.
@@ -38,7 +38,7 @@ type Schema struct {
 
 // ParseSchema reads the output of radial catalog -o schema. It refuses any other JSON, which as a schema would accept everything.
 func ParseSchema(text []byte) (*Schema, error) {
-	source, err := document.UnmarshalObject(text)
+	source, err := jsonvalue.Decode(text)
 	if err != nil || source["title"] != recipeschema.Title {
 		return nil, errors.New("it is not the output of radial catalog -o schema")
 	}

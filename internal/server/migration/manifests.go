@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // The releases up to 0.8.0 stored what Radial knows about an API version as keywords of its schema.
@@ -54,7 +54,7 @@ func moveMarks(stored *store.ManifestRecord) (bool, error) {
 }
 
 func takeMarks(a *manifest.APIVersion) error {
-	object, err := document.UnmarshalObject(a.Schema)
+	object, err := jsonvalue.Decode(a.Schema)
 	if err != nil {
 		return err
 	}
@@ -72,6 +72,6 @@ func takeMarks(a *manifest.APIVersion) error {
 
 	delete(object, activeKeyword)
 	delete(object, formerKeyword)
-	a.Schema, err = document.Marshal(object)
+	a.Schema, err = jsonvalue.Encode(object)
 	return err
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/store/rows"
 	"github.com/radial-project/radial/internal/store/rules"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Address identifies a store. Exactly one of its fields is set.
@@ -31,7 +32,10 @@ type Address struct {
 
 // Parse parses a store address. One that a Secret has from a file may have a byte order mark and a line ending.
 func Parse(s string) (Address, error) {
-	s = strings.TrimRight(strings.TrimPrefix(s, "\ufeff"), "\r\n")
+	s, err := document.Line([]byte(s))
+	if err != nil {
+		return Address{}, fmt.Errorf("cannot read the store's address: %w", err)
+	}
 	scheme, rest, ok := strings.Cut(s, ":")
 	switch {
 	case ok && scheme == "sqlite":

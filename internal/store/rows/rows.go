@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/text/document"
 )
 
 // ResourceColumns and OperationColumns list the columns of the tables resources and operations, aliased as r
@@ -37,47 +36,13 @@ type systemColumn struct {
 	Request string `json:"request,omitempty"`
 }
 
-// parseSystemColumn decodes the system_data column. It avoids reflection, because every row of a list has one.
-func parseSystemColumn(text string) (systemColumn, error) {
-	var c systemColumn
+// parseSystemColumn decodes the system_data column.
+func parseSystemColumn(text string) (c systemColumn, _ error) {
 	if text == "" {
 		return c, nil
 	}
-	r := document.NewReader([]byte(text))
-	readTime := func() (t time.Time) {
-		if t.UnmarshalText([]byte(r.Text())) != nil {
-			r.GiveUp()
-		}
-		return t
-	}
-	for key := range r.Keys() {
-		switch key {
-		case "createdBy":
-			c.CreatedBy = r.Text()
-		case "createdByType":
-			c.CreatedByType = r.Text()
-		case "createdAt":
-			c.CreatedAt = readTime()
-		case "lastModifiedBy":
-			c.LastModifiedBy = r.Text()
-		case "lastModifiedByType":
-			c.LastModifiedByType = r.Text()
-		case "lastModifiedAt":
-			c.LastModifiedAt = readTime()
-		case "tenant":
-			c.Tenant = r.Text()
-		case "request":
-			c.Request = r.Text()
-		default:
-			r.GiveUp()
-		}
-	}
-	if r.Done() {
-		return c, nil
-	}
-	var decoded systemColumn
-	err := json.Unmarshal([]byte(text), &decoded)
-	return decoded, err
+	err := json.Unmarshal([]byte(text), &c)
+	return c, err
 }
 
 // Resource is the scan destination for [ResourceColumns].

@@ -15,6 +15,8 @@ import (
 
 	"github.com/tink-crypto/tink-go/v2/aead/subtle"
 	"github.com/tink-crypto/tink-go/v2/tink"
+
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // KEK is the key encryption key, which wraps the data keysets. Its key material is never written to the store.
@@ -74,8 +76,12 @@ func (t *textKEK) Refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	text, err := document.Text([]byte(content))
+	if err != nil {
+		return fmt.Errorf("%s is not a key file: %w", t.source, err)
+	}
 	var keys []tink.AEAD
-	for line := range strings.Lines(strings.TrimPrefix(content, "\ufeff")) {
+	for line := range strings.Lines(string(text)) {
 		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}

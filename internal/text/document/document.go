@@ -12,8 +12,6 @@ package document
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"io"
 	"reflect"
 )
 
@@ -59,19 +57,19 @@ func read(raw []byte, o Options, single bool) ([]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := scanner{text: text, knownFields: o.KnownFields, file: true, maxValues: o.MaxValues}
-	err = s.document(o.Shape)
+	c := checker{text: text, knownFields: o.KnownFields, file: true, maxValues: o.MaxValues}
+	err = c.document(o.Shape)
 	switch {
 	case err == nil:
 		var v any
-		if err := Unmarshal(s.text, &v); err != nil {
+		if err := Unmarshal(c.text, &v); err != nil {
 			return nil, err
 		}
 		if v == nil {
 			return nil, ErrEmpty
 		}
 		return []any{v}, nil
-	case s.malformed && !s.edited: // YAML would read a JSON comment as text.
+	case c.mayBeYAML:
 		return readYAML(text, o, single)
 	}
 	return nil, err
@@ -87,13 +85,7 @@ func DecodeAtMost(raw []byte, v any, values int) error {
 	if err != nil {
 		return err
 	}
-	if err = convert(value, v); err != nil {
-		// JSON is also YAML, in which a text field may hold an unquoted number.
-		if values, yamlErr := readYAML(raw, o, true); yamlErr == nil && convert(values[0], v) == nil {
-			return nil
-		}
-	}
-	return err
+	return convert(value, v)
 }
 
 // convert copies a value into the pointer to by way of its JSON.
@@ -117,33 +109,13 @@ func decodeJSON(raw []byte, v any, knownFields bool) error {
 	if err != nil {
 		return err
 	}
-	s := scanner{text: text, knownFields: knownFields}
+	c := checker{text: text, knownFields: knownFields}
 	shape := reflect.TypeOf(v)
-	if err := s.document(shape); err != nil {
+	if err := c.document(shape); err != nil {
 		return err
 	}
-	if k := kindOf(shape); (k == reflect.Struct || k == reflect.Map) && string(bytes.TrimSpace(s.text)) == "null" {
+	if k := kindOf(shape); (k == reflect.Struct || k == reflect.Map) && string(bytes.TrimSpace(c.text)) == "null" {
 		return &Error{Reason: "it must be a JSON object, not null"}
 	}
-	if !s.hasNumbers { // This saves the copy that a json.Decoder makes.
-		return typeError(json.Unmarshal(s.text, v))
-	}
-	return typeError(Unmarshal(s.text, v))
-}
-
-// Unmarshal is [json.Unmarshal] with [json.Number] in place of float64. It is for
-// JSON that programs wrote, such as stored rows and responses, and applies none
-// of the strict rules: data that an earlier release accepted stays readable.
-func Unmarshal(raw []byte, v any) error {
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber()
-	if err := d.Decode(v); errors.Is(err, io.EOF) {
-		return ErrEmpty
-	} else if err != nil {
-		return err
-	}
-	if len(bytes.TrimSpace(raw[d.InputOffset():])) > 0 {
-		return errorAt(raw, int(d.InputOffset()), trailingText)
-	}
-	return nil
+	return typeError(Unmarshal(c.text, v))
 }

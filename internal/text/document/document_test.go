@@ -74,8 +74,8 @@ func TestDecodeReadsScalarsAsTheirFields(t *testing.T) {
 	if got := compact(t, v); err != nil || got != `{"Args":["1.10","True","0x1F"],"On":true,"Mode":420}` {
 		t.Errorf("got %s, %v", got, err)
 	}
-	if err := Decode([]byte(`{"args": [1.10]}`), &v); err != nil || v.Args[0] != "1.10" {
-		t.Errorf("got %q, %v for a JSON number in a text field", v.Args, err)
+	if err := Decode([]byte(`{"args": [1.10]}`), &v); !strings.Contains(fmt.Sprint(err), "must be a JSON string") {
+		t.Errorf("got %v for a JSON number in a text field", err)
 	}
 	for in, want := range map[string]string{"on: no\nON: yes": "repeated", "of: 1": `unknown field "of"`, "on: 2": "true or false"} {
 		if err := Decode([]byte(in), &v); err == nil || !strings.Contains(err.Error(), want) {
@@ -89,5 +89,13 @@ func TestUnmarshalReadsWhatEarlierReleasesStored(t *testing.T) {
 	var v any
 	if err := Unmarshal([]byte(stored), &v); err != nil || compact(t, v) != stored {
 		t.Errorf("the value changed: %v", err)
+	}
+}
+
+func TestLineReadsAValueAsEditorsSaveIt(t *testing.T) {
+	for _, saved := range []string{" pä ", " pä \n", "\ufeff pä \r\n", "\xff\xfe \x00p\x00\xe4\x00 \x00\r\x00\n\x00"} {
+		if got, err := Line([]byte(saved)); got != " pä " {
+			t.Errorf("%q: got %q, %v", saved, got, err)
+		}
 	}
 }

@@ -1,47 +1,54 @@
 package document
 
 import (
+	"bytes"
+	"encoding/json/jsontext"
+
 	"go.yaml.in/yaml/v3"
 )
 
-// nodeReader builds the syntax tree of JSON that a scanner has accepted. The YAML
+// nodeReader builds the syntax tree of JSON that a checker has accepted. The YAML
 // parser cannot do that: it refuses or changes some of JSON's escapes and characters.
 type nodeReader struct {
-	scanner
+	checker
 	// line and column are the position of the byte at offset.
 	offset, line, column int
 }
 
+func newNodeReader(text []byte) *nodeReader {
+	tokens := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
+	return &nodeReader{checker: checker{text: text, tokens: tokens}, line: 1, column: 1}
+}
+
 func (r *nodeReader) node() *yaml.Node {
-	first := r.next()
-	for _, c := range string(r.text[r.offset:r.pos]) {
+	start := r.nextToken()
+	for _, c := range string(r.text[r.offset:start]) {
 		if r.column++; c == '\n' {
 			r.line, r.column = r.line+1, 1
 		}
 	}
-	r.offset = r.pos
+	r.offset = start
+
 	n := &yaml.Node{Kind: yaml.ScalarNode, Line: r.line, Column: r.column}
-	switch first {
+	switch token, _ := r.tokens.ReadToken(); token.Kind() { // The text is valid.
 	case '{':
 		n.Kind, n.Content = yaml.MappingNode, r.children('}')
 	case '[':
 		n.Kind, n.Content = yaml.SequenceNode, r.children(']')
 	case '"':
-		_ = r.quoted() // The text is valid.
-		n.Style, n.Value = yaml.DoubleQuotedStyle, string(unquote(r.text[r.offset:r.pos]))
+		n.Style, n.Value = yaml.DoubleQuotedStyle, token.String()
 	default:
-		_ = r.value(nil, 0) // The text is valid.
-		n.Value = string(r.text[r.offset:r.pos])
+		n.Value = token.String()
 	}
 	n.Tag = n.ShortTag()
 	return n
 }
 
 // children reads the items of an array, or the keys and values of an object in turn.
-func (r *nodeReader) children(end byte) (nodes []*yaml.Node) {
-	for r.pos++; !r.token(end); {
-		r.oneOf(",:")
+func (r *nodeReader) children(end jsontext.Kind) (nodes []*yaml.Node) {
+	for r.tokens.PeekKind() != end {
 		nodes = append(nodes, r.node())
 	}
+	_ = r.bracket() // The text is valid.
 	return nodes
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+	"unicode/utf8"
 )
 
 var fragments = []string{
@@ -79,16 +80,17 @@ func TestWrittenValuesReadBackTheSame(t *testing.T) {
 	}
 }
 
-// FuzzRead checks that the scanner and encoding/json agree on what JSON is, and
+// FuzzRead checks that the checker and encoding/json agree on what JSON is, and
 // that whatever is read can be written and read again.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{`{"a":[-1.5e3,"\ud83d\ude00\n",null]} // c`, "a: &a {b: .5}\nc: {<<: *a}\n---", "\xff\xfe1\x00"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		s := scanner{text: raw}
-		if err := s.document(nil); err == nil && !json.Valid(s.text) || s.malformed && json.Valid(raw) {
-			t.Fatalf("the scanner disagrees with encoding/json: %v", err)
+		c := checker{text: raw}
+		err := c.document(nil)
+		if accepted := err == nil; (accepted && !json.Valid(c.text)) || (c.malformed && json.Valid(raw) && utf8.Valid(raw)) {
+			t.Fatalf("the checker disagrees with encoding/json: %v", err)
 		}
 		v, err := Read(raw, Options{})
 		if err != nil {

@@ -2,26 +2,30 @@ package document
 
 import (
 	"bytes"
-	"encoding/binary"
-	"unicode/utf16"
+	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
 )
+
+var byteOrders = map[string]unicode.Endianness{"\xff\xfe": unicode.LittleEndian, "\xfe\xff": unicode.BigEndian}
 
 // Text returns the content of a text file as UTF-8 without a byte order mark.
 // The file is UTF-8, or UTF-16 with a byte order mark; no other encoding is
 // guessed. The result may share memory with raw.
-func Text(raw []byte) (text []byte, err error) {
-	switch {
-	case bytes.HasPrefix(raw, []byte{0xff, 0xfe}):
-		text, err = fromUTF16(raw[2:], binary.LittleEndian)
-	case bytes.HasPrefix(raw, []byte{0xfe, 0xff}):
-		text, err = fromUTF16(raw[2:], binary.BigEndian)
-	default:
-		text = bytes.TrimPrefix(raw, []byte("\ufeff"))
+func Text(raw []byte) ([]byte, error) {
+	text := bytes.TrimPrefix(raw, []byte("\ufeff"))
+	for mark, order := range byteOrders {
+		if !bytes.HasPrefix(raw, []byte(mark)) {
+			continue
+		}
+		utf16 := unicode.UTF16(order, unicode.UseBOM)
+		text, _ = utf16.NewDecoder().Bytes(raw) // It replaces what it cannot decode, which then does not come back.
+		if back, _ := utf16.NewEncoder().Bytes(text); len(text) > 0 && !bytes.Equal(back, raw) {
+			return nil, errorAt(text, max(0, bytes.IndexRune(text, utf8.RuneError)), "the text is not valid UTF-16; save the file as UTF-8")
+		}
 	}
-	if err != nil {
-		return nil, err
-	}
+
 	if i := bytes.IndexByte(text, 0); i >= 0 {
 		return nil, errorAt(text, i, "a NUL byte is not text; save the file as UTF-8")
 	}
@@ -37,22 +41,8 @@ func Text(raw []byte) (text []byte, err error) {
 	}
 }
 
-func fromUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
-	text := make([]byte, 0, len(raw)/2)
-	for len(raw) >= 2 {
-		r, size := rune(order.Uint16(raw)), 2
-		if utf16.IsSurrogate(r) {
-			if len(raw) < 4 {
-				break
-			}
-			if r, size = utf16.DecodeRune(r, rune(order.Uint16(raw[2:]))), 4; r == utf8.RuneError {
-				break
-			}
-		}
-		text, raw = utf8.AppendRune(text, r), raw[size:]
-	}
-	if len(raw) > 0 {
-		return nil, errorAt(text, len(text), "the text is not valid UTF-16; save the file as UTF-8")
-	}
-	return text, nil
+// Line is [Text] without the end of its line, for a password or another value that comes from a file.
+func Line(raw []byte) (string, error) {
+	text, err := Text(raw)
+	return strings.Trim(string(text), "\r\n"), err
 }

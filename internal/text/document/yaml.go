@@ -26,10 +26,10 @@ func Node(raw []byte) (*yaml.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := scanner{text: text, file: true}
-	if err := s.document(nil); err == nil {
-		return (&nodeReader{scanner: scanner{text: s.text, file: true}, line: 1, column: 1}).node(), nil
-	} else if !s.malformed || s.edited {
+	c := checker{text: text, file: true}
+	if err := c.document(nil); err == nil {
+		return newNodeReader(c.text).node(), nil
+	} else if !c.mayBeYAML {
 		return nil, err
 	}
 	roots, err := parseYAML(text, true)

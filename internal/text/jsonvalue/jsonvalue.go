@@ -14,11 +14,14 @@ func Decode(raw json.RawMessage) (map[string]any, error) {
 	if len(raw) == 0 {
 		return map[string]any{}, nil
 	}
-	object, err := document.UnmarshalObject(raw)
-	if err == nil && object == nil {
+	var object map[string]any
+	if err := document.Unmarshal(raw, &object); err != nil {
+		return nil, err
+	}
+	if object == nil {
 		object = map[string]any{}
 	}
-	return object, err
+	return object, nil
 }
 
 // Encode returns a value as JSON, with the keys of objects in order.

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/testenv/fuzztest"
 	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 func replace(text, old, with string) string { return strings.ReplaceAll(text, old, with) }
@@ -31,7 +32,7 @@ func read(t testing.TB, text string) map[string]any {
 
 func compile(t testing.TB, keywords string) *schema.Schema {
 	t.Helper()
-	raw, _ := document.Marshal(read(t, `{type: object, `+keywords+`}`))
+	raw, _ := jsonvalue.Encode(read(t, `{type: object, `+keywords+`}`))
 	s, err := schema.Compile(raw)
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
-	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }
@@ -76,7 +76,7 @@ func TestKubernetesGivesTheSameVerdicts(t *testing.T) {
 		if w.old == "" {
 			err = create(object, field+": "+w.now, dryRun)
 		} else {
-			patch, _ := document.Marshal([]any{map[string]any{"op": "replace", "path": "/" + field, "value": read(t, w.now)}})
+			patch, _ := jsonvalue.Encode([]any{map[string]any{"op": "replace", "path": "/" + field, "value": read(t, w.now)}})
 			_, err = things.Patch(ctx, object, types.JSONPatchType, patch, metav1.PatchOptions{DryRun: dryRun})
 		}
 		wantText(t, name+": "+w.old+" to "+w.now, textOf(err), w.refusal)

@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -337,7 +338,7 @@ func (p *parser) version(path string, v any) *APIVersion {
 		return a
 	}
 	if own != nil {
-		raw, err := document.Marshal(own)
+		raw, err := jsonvalue.Encode(own)
 		if err != nil {
 			p.errorf(path, "cannot be encoded as JSON")
 			return a

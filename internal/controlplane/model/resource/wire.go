@@ -94,8 +94,10 @@ func (p *Provider) toWireWithOutputs(
 // envelope returns a resource of the API with the given properties.
 func envelope(r core.Resource, props map[string]any) (out arm.Resource, err error) {
 	out = arm.Resource{ID: r.ID.String(), Name: r.ID.Name(), Type: r.ID.Type(), Location: r.Location, Tags: r.Tags, Properties: props}
-	if out.SystemData, err = encodeSystemData(r.SystemData); err != nil {
-		return out, err
+	if r.SystemData != (core.SystemData{}) {
+		if out.SystemData, err = jsonvalue.Encode(r.SystemData); err != nil {
+			return out, err
+		}
 	}
 	if !r.Owner.IsZero() {
 		owner := arm.Owner(r.Owner)

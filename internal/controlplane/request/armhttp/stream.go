@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // flushBytes is how much of a streamed response is collected before it is sent.
@@ -33,7 +33,7 @@ func StreamPage(w http.ResponseWriter, r *Request, each func(yield func(any) err
 }
 
 func writeEach(w http.ResponseWriter, status int, field string, each func(yield func(any) error) (nextLink string, err error)) error {
-	s := &listStream{w: w, status: status, pending: append(document.AppendString([]byte("{"), field), ":["...)}
+	s := &listStream{w: w, status: status, pending: fmt.Appendf(nil, "{%s:[", jsonvalue.MustEncode(field))}
 	nextLink, err := each(s.add)
 	switch {
 	case err != nil && s.started:
@@ -43,7 +43,7 @@ func writeEach(w http.ResponseWriter, status int, field string, each func(yield 
 	}
 	s.pending = append(s.pending, ']')
 	if nextLink != "" {
-		s.pending = document.AppendString(append(s.pending, `,"nextLink":`...), nextLink)
+		s.pending = fmt.Appendf(s.pending, `,"nextLink":%s`, jsonvalue.MustEncode(nextLink))
 	}
 	s.pending = append(s.pending, "}\n"...)
 	_ = s.flush() // A disconnected client is not a server error.
@@ -63,12 +63,11 @@ func (s *listStream) add(v any) error {
 	if s.items++; s.items > 1 {
 		s.pending = append(s.pending, ',')
 	}
-	start := len(s.pending)
-	encoded, err := appendJSON(s.pending, v)
+	encoded, err := jsonvalue.Encode(v)
 	if err != nil {
 		return err
 	}
-	s.pending = append(encoded[:start], limitDepth(encoded[start:])...)
+	s.pending = append(s.pending, limitDepth(encoded)...)
 	if s.items%1024 == 0 { // Extend the deadline while the client keeps reading.
 		s.extendDeadline()
 	}

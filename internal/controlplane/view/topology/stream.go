@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // maxWarnings limits the warnings of one viewer.
@@ -225,7 +225,7 @@ func writeNode(out *bufio.Writer, seen sight) {
 	writeHead(out, seen.view.head, seen.derived.edges)
 	if seen.derived.incomplete != "" {
 		out.WriteString(`,"incomplete":`)
-		out.Write(document.AppendString(out.AvailableBuffer(), seen.derived.incomplete))
+		out.Write(jsonvalue.MustEncode(seen.derived.incomplete))
 	}
 	if len(seen.derived.entryPoints) > 0 {
 		list, _ := json.Marshal(seen.derived.entryPoints) // Strings always encode.
@@ -233,10 +233,10 @@ func writeNode(out *bufio.Writer, seen sight) {
 		out.Write(list)
 	}
 	out.WriteString(`,"overallHealth":`)
-	out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Value))
+	out.Write(jsonvalue.MustEncode(seen.overall.Value))
 	if seen.overall.Reason != "" {
 		out.WriteString(`,"overallReason":`)
-		out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Reason))
+		out.Write(jsonvalue.MustEncode(seen.overall.Reason))
 	}
 	out.WriteString(seen.view.tail.Value())
 }

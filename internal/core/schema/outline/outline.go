@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // Outline describes the top level of a schema.
@@ -40,7 +40,7 @@ var (
 
 // Read returns the outline of a schema. ok is false if raw is not a JSON object.
 func Read(raw json.RawMessage) (o Outline, ok bool) {
-	root, err := document.UnmarshalObject(raw)
+	root, err := jsonvalue.Decode(raw)
 	if err != nil || root == nil {
 		return o, false
 	}

@@ -3,16 +3,16 @@ package builtins
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+	textencoding "golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
 
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
@@ -27,35 +27,20 @@ func DecodeText(content []byte, encoding string) (text, used string) {
 			break
 		}
 	}
-	var characters []rune
-	switch encoding {
-	case "utf-16":
-		characters = decodeUTF16(content, binary.LittleEndian)
-	case "utf-16BE":
-		characters = decodeUTF16(content, binary.BigEndian)
-	case "iso-8859-1", "us-ascii":
-		for _, b := range content {
-			if b >= utf8.RuneSelf && encoding == "us-ascii" {
-				b = '?'
-			}
-			characters = append(characters, rune(b))
-		}
-	default:
-		characters = bytes.Runes(content)
+	content, _ = cmp.Or(codecs[encoding], unicode.UTF8).NewDecoder().Bytes(content) // It replaces what it cannot decode.
+	if encoding != "us-ascii" {
+		return string(content), encoding
 	}
-	return string(characters), encoding
+	return beyondASCII().ReplaceAllString(string(content), "?"), encoding
 }
 
-func decodeUTF16(content []byte, order binary.ByteOrder) []rune {
-	units := make([]uint16, len(content)/2)
-	for i := range units {
-		units[i] = order.Uint16(content[2*i:])
+var (
+	codecs = map[string]textencoding.Encoding{
+		"utf-16": unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), "utf-16BE": unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+		"iso-8859-1": charmap.ISO8859_1, "us-ascii": charmap.ISO8859_1,
 	}
-	if len(content)%2 == 1 {
-		units = append(units, utf8.RuneError)
-	}
-	return utf16.Decode(units)
-}
+	beyondASCII = lazyregexp.New(`[^[:ascii:]]`)
+)
 
 // ParseYAML returns the first document of a YAML text as a template value.
 func ParseYAML(text string) (any, error) {

@@ -4,85 +4,53 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"unicode/utf16"
+
+	textencoding "golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 // encoding is a Unicode encoding that a byte order mark announces. The zero value is UTF-8 without a mark.
 type encoding struct {
-	mark string
-	// width is the size of a code unit in bytes, or zero for UTF-8.
-	width     int
-	bigEndian bool
+	mark, name string
+	// codec is nil for UTF-8.
+	codec textencoding.Encoding
 }
 
 // The mark of little-endian UTF-32 starts with that of UTF-16, so it comes first.
 var encodings = [...]encoding{
-	{"\xef\xbb\xbf", 0, false},
-	{"\xff\xfe\x00\x00", 4, false}, {"\x00\x00\xfe\xff", 4, true},
-	{"\xff\xfe", 2, false}, {"\xfe\xff", 2, true},
+	{mark: "\xef\xbb\xbf"},
+	{"\xff\xfe\x00\x00", "UTF-32", utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)},
+	{"\x00\x00\xfe\xff", "UTF-32", utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)},
+	{"\xff\xfe", "UTF-16", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)},
+	{"\xfe\xff", "UTF-16", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)},
 }
 
 // decode converts source to UTF-8. The lexer reports invalid UTF-8, because it knows where that matters.
 func decode(source []byte) (string, encoding, error) {
 	for _, e := range encodings {
-		if content, ok := bytes.CutPrefix(source, []byte(e.mark)); ok {
-			text := e.decode(content)
-			if !bytes.Equal(e.encode([]byte(text)), source) {
-				return "", e, fmt.Errorf("the file is marked as UTF-%d but is not valid in that encoding", 8*e.width)
-			}
-			return text, e, nil
+		text, marked := bytes.CutPrefix(source, []byte(e.mark))
+		if !marked {
+			continue
 		}
+		if e.codec != nil {
+			text, _ = e.codec.NewDecoder().Bytes(text) // It replaces what it cannot decode.
+		}
+		if !bytes.Equal(e.encode(text), source) {
+			return "", e, fmt.Errorf("the file is marked as %s but is not valid in that encoding", e.name)
+		}
+		return string(text), e, nil
 	}
+
 	if bytes.IndexByte(source[:min(len(source), 16)], 0) >= 0 {
 		return "", encoding{}, errors.New("the file is binary, or UTF-16 without a byte order mark")
 	}
 	return string(source), encoding{}, nil
 }
 
-// shift returns the position, in bits, of the i-th byte of a code unit.
-func (e encoding) shift(i int) int {
-	if e.bigEndian {
-		return 8 * (e.width - 1 - i)
-	}
-	return 8 * i
-}
-
-func (e encoding) decode(content []byte) string {
-	if e.width == 0 {
-		return string(content)
-	}
-	runes := make([]rune, 0, len(content)/e.width)
-	for ; len(content) >= e.width; content = content[e.width:] {
-		var unit rune
-		for i := range e.width {
-			unit |= rune(content[i]) << e.shift(i)
-		}
-		if last := len(runes) - 1; last >= 0 && utf16.IsSurrogate(runes[last]) {
-			runes[last] = utf16.DecodeRune(runes[last], unit)
-		} else {
-			runes = append(runes, unit)
-		}
-	}
-	return string(runes)
-}
-
 func (e encoding) encode(text []byte) []byte {
-	out := []byte(e.mark)
-	if e.width == 0 {
-		return append(out, text...)
+	if e.codec != nil {
+		text, _ = e.codec.NewEncoder().Bytes(text) // These encodings have every character.
 	}
-	write := func(unit rune) {
-		for i := range e.width {
-			out = append(out, byte(unit>>e.shift(i)))
-		}
-	}
-	for _, r := range string(text) {
-		if e.width == 2 && utf16.RuneLen(r) == 2 {
-			high, low := utf16.EncodeRune(r)
-			write(high)
-			r = low
-		}
-		write(r)
-	}
-	return out
+	return append([]byte(e.mark), text...)
 }

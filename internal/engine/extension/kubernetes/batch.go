@@ -15,9 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/text/document"
 )
 
 // A batch previews the objects of many owners that use one recipe. It lists the objects instead of reading each,
@@ -80,43 +78,21 @@ func (t *Target) listOwned(ctx context.Context, a objectHandle) map[string]json.
 
 // splitPage returns the items of a list by name, and the token of its next page. An unreadable list has neither.
 func splitPage(raw []byte) (items map[string]json.RawMessage, next string) {
-	items = map[string]json.RawMessage{}
-	r := document.NewKubernetesReader(raw)
-	for key := range r.Keys() {
-		switch key {
-		case "metadata":
-			next = core.StringAt(r.Object(), "continue")
-		case "items":
-			r.Items(func() {
-				item := r.Skip()
-				items[nameIn(item)] = item
-			})
-		default:
-			r.Skip()
-		}
+	var page struct {
+		Metadata struct{ Continue string }
+		Items    []json.RawMessage
 	}
-	if !r.Done() {
+	if json.Unmarshal(raw, &page) != nil {
 		return nil, ""
 	}
-	return items, next
-}
 
-// nameIn returns the name in the text of an object, or "". It reads no further than that.
-func nameIn(object []byte) string {
-	r := document.NewKubernetesReader(object)
-	for key := range r.Keys() {
-		if key != "metadata" {
-			r.Skip()
-			continue
-		}
-		for key := range r.Keys() {
-			if key == "name" {
-				return r.Text()
-			}
-			r.Skip()
-		}
+	items = map[string]json.RawMessage{}
+	for _, item := range page.Items {
+		var object struct{ Metadata struct{ Name string } }
+		_ = json.Unmarshal(item, &object) // The caller reads an object that it does not find.
+		items[object.Metadata.Name] = item
 	}
-	return ""
+	return items, page.Metadata.Continue
 }
 
 // dryRun returns the object that applying desired would produce. The live object is nil if there is none.

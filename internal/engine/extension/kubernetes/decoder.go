@@ -2,13 +2,14 @@ package kubernetes
 
 import (
 	"bytes"
+	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"net/http"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
@@ -29,16 +30,10 @@ func newRESTClient(config *rest.Config, client *http.Client) (rest.Interface, er
 	return rest.RESTClientForConfigAndClient(config, client)
 }
 
-// unmarshalObject reads an object as Kubernetes' own decoder does, and several times faster.
+// unmarshalObject reads an object as Kubernetes' own decoder does, in less time.
 func unmarshalObject(raw []byte) (map[string]any, error) {
-	r := document.NewKubernetesReader(raw)
-	object := r.Object()
-	if r.Done() {
-		return object, nil
-	}
-
-	object = nil
-	if err := utiljson.Unmarshal(raw, &object); err != nil {
+	var object map[string]any
+	if err := document.UnmarshalKubernetes(raw, &object); err != nil {
 		return nil, err
 	}
 	return object, nil
@@ -58,22 +53,17 @@ func (s eventSerializer) Decode(
 
 // readEvent sets an event, unless the text is anything but a type with an object.
 func readEvent(raw []byte, into *metav1.WatchEvent) bool {
-	var event metav1.WatchEvent
-	r := document.NewKubernetesReader(raw)
-	for key := range r.Keys() {
-		switch key {
-		case "type":
-			event.Type = r.Text()
-		case "object":
-			event.Object.Raw = bytes.Clone(r.Skip())
-		default:
-			r.GiveUp()
-		}
+	var event struct {
+		Type   string          `json:"type"`
+		Object json.RawMessage `json:"object"`
 	}
-	if !r.Done() || event.Type == "" || !bytes.HasPrefix(event.Object.Raw, []byte("{")) {
+	if jsonv2.Unmarshal(raw, &event, jsonv2.RejectUnknownMembers(true)) != nil {
 		return false
 	}
-	*into = event
+	if event.Type == "" || !bytes.HasPrefix(event.Object, []byte("{")) {
+		return false
+	}
+	*into = metav1.WatchEvent{Type: event.Type, Object: runtime.RawExtension{Raw: event.Object}}
 	return true
 }
 
