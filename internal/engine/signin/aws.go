@@ -5,14 +5,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"encoding/xml"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	signer "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
@@ -31,7 +30,7 @@ var (
 
 // temporaryKey is the answer of STS.
 type temporaryKey struct {
-	AccessKeyID     string `xml:"AccessKeyId"`
+	AccessKeyID     string
 	SecretAccessKey string
 	SessionToken    string
 	Expiration      time.Time
@@ -66,25 +65,21 @@ func (s *Session) assumeRole(ctx context.Context, region string) error {
 	if err != nil {
 		return err
 	}
-	form := url.Values{
-		"Action": {"AssumeRoleWithWebIdentity"}, "Version": {"2011-06-15"}, "RoleArn": {s.credential.RoleARN},
-		"RoleSessionName": {cloudauth.SessionName(s.subject.Name)}, "WebIdentityToken": {token},
-	}
-	r, err := newPost(ctx, cmp.Or(s.client.o.STS, cloudauth.AWSEndpoint("sts", region)), formType, form.Encode())
-	if err != nil {
-		return err
-	}
-	body, err := s.send(s.client.services, r)
-	if err != nil {
-		return err
-	}
-	var answer struct {
-		Key temporaryKey `xml:"AssumeRoleWithWebIdentityResult>Credentials"`
-	}
-	if xml.Unmarshal(body, &answer) != nil || answer.Key.SecretAccessKey == "" {
+	client := sts.New(sts.Options{
+		Region: region, BaseEndpoint: new(cmp.Or(s.client.o.STS, cloudauth.AWSEndpoint("sts", region))),
+		HTTPClient: s.recording(s.client.services), Retryer: aws.NopRetryer{},
+	})
+	answer, err := client.AssumeRoleWithWebIdentity(ctx, &sts.AssumeRoleWithWebIdentityInput{
+		RoleArn: &s.credential.RoleARN, RoleSessionName: new(cloudauth.SessionName(s.subject.Name)), WebIdentityToken: &token,
+	})
+	if err != nil { // The library's error may quote the answer. The session has recorded a refusal or an outage.
 		return httpclient.ErrNotUnderstood
 	}
-	s.aws = answer.Key
+	key := answer.Credentials
+	if key == nil || aws.ToString(key.SecretAccessKey) == "" {
+		return httpclient.ErrNotUnderstood
+	}
+	s.aws = temporaryKey{aws.ToString(key.AccessKeyId), *key.SecretAccessKey, aws.ToString(key.SessionToken), aws.ToTime(key.Expiration)}
 	return nil
 }
 

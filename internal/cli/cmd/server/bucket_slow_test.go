@@ -3,12 +3,18 @@
 package server
 
 import (
+	"bytes"
+	"crypto/rand"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"testing"
 
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
@@ -34,4 +40,29 @@ func TestOnlyAStoresOwnBackupsAreCountedInABucket(t *testing.T) {
 
 	must(t, os.WriteFile(keys+"/accountKey", []byte("secret\n"), 0o600))
 	shareFolder(t, location, root+"/store/eu/production")
+	sendInParts(t, location+"-large", keys)
+}
+
+func sendInParts(t *testing.T, location, keys string) {
+	b, err := openBucket(cmdutil.NewFactory(ui.IOStreams{}, os.Getenv), location, keys)
+	must(t, err)
+	content := make([]byte, 2*partBytes+1)
+	rand.Read(content)
+	write := func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	}
+	must(t, b.create(t.Context(), "large", write))
+	if err := b.create(t.Context(), "large", write); !core.IsCode(err, core.CodeConflict) {
+		t.Errorf("got %v for a second upload, want a conflict", err)
+	}
+
+	stored, err := b.open(t.Context(), "large")
+	must(t, err)
+	defer stored.Close()
+	got, err := io.ReadAll(stored)
+	must(t, err)
+	if !bytes.Equal(got, content) {
+		t.Errorf("got %d bytes that differ from the %d of the upload", len(got), len(content))
+	}
 }
