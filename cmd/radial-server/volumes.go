@@ -48,15 +48,8 @@ func (p *components) retainVolumes(ctx context.Context) error {
 
 func (p *components) retainVolume(ctx context.Context, cluster dynamic.Interface, claim types.NamespacedName) {
 	backoff := core.Backoff{Initial: time.Second, Max: 5 * time.Minute}
-	for retry := 0; ; retry++ {
-		err := reclaim.RetainForInstallation(ctx, cluster, claim)
-		if err == nil || ctx.Err() != nil {
-			return
-		}
-
+	_ = backoff.Retry(ctx, func() error { return reclaim.RetainForInstallation(ctx, cluster, claim) }, func(err error) bool {
 		p.log.Warn("cannot make a volume outlive its PVC; will retry", "claim", claim.String(), "error", err.Error())
-		if core.Sleep(ctx, backoff.Delay(retry)) != nil {
-			return
-		}
-	}
+		return true
+	}) // It fails only when the server stops.
 }

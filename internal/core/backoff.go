@@ -3,6 +3,8 @@ package core
 import (
 	"context"
 	"time"
+
+	"github.com/cenkalti/backoff/v7"
 )
 
 // Backoff is a retry delay that starts at Initial and doubles up to Max.
@@ -15,6 +17,22 @@ func (b Backoff) Delay(retry int) time.Duration {
 		return b.Max
 	}
 	return b.Initial << retry
+}
+
+// Retry calls attempt until it succeeds, until again declines its error, or until ctx is done. It returns the last error of attempt.
+// It does not free a worker meanwhile.
+func (b Backoff) Retry(ctx context.Context, attempt func() error, again func(error) bool) (last error) {
+	_, _ = backoff.Retry(ctx, func() (none struct{}, _ error) { // Its own error only wraps the last.
+		if last = attempt(); last == nil {
+			return none, nil
+		}
+		if ctx.Err() != nil || !again(last) {
+			return none, backoff.Permanent(last)
+		}
+		return none, last
+	}, backoff.WithBackOff(&backoff.ExponentialBackOff{InitialInterval: b.Initial, MaxInterval: b.Max, Multiplier: 2}),
+		backoff.WithMaxElapsedTime(0))
+	return last
 }
 
 // Sleep waits for d, or returns the cause of ctx if that ends first. Unlike [Pause], it does not free a worker.

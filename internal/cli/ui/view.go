@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -273,13 +275,7 @@ func GroupFromID(id string) string {
 func State(r arm.Resource) string { return string(client.State(&r)) }
 
 // FormatSize formats a number of bytes in binary units.
-func FormatSize(bytes int64) string {
-	size, unit := float64(bytes)/1024, 0
-	for ; size >= 1024 && unit < 3; unit++ {
-		size /= 1024
-	}
-	return fmt.Sprintf("%.*f %ciB", min(unit, 1), size, "KMGT"[unit])
-}
+func FormatSize(bytes int64) string { return humanize.IBytes(uint64(max(bytes, 0))) }
 
 // FormatTime formats a time in the user's time zone.
 func FormatTime(t time.Time) string { return t.Local().Format(time.DateTime) }

@@ -112,17 +112,16 @@ func (r *Reconciler) queueTombstone(name string) {
 
 // queueTombstones queues the tombstones that an earlier process left.
 func (r *Reconciler) queueTombstones(ctx context.Context, q pairing.Queue) {
-	for retry := 0; ctx.Err() == nil; retry++ {
-		var list corev1.ConfigMapList
-		err := r.Reader.List(ctx, &list, client.InNamespace(r.Namespace), client.HasLabels{tombstoneLabel})
-		if err == nil {
-			for i := range list.Items {
-				q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
-			}
-			return
-		}
+	var list corev1.ConfigMapList
+	read := func() error {
+		return r.Reader.List(ctx, &list, client.InNamespace(r.Namespace), client.HasLabels{tombstoneLabel})
+	}
+	_ = core.Backoff{Initial: time.Second, Max: time.Minute}.Retry(ctx, read, func(err error) bool {
 		r.Log.Warn("cannot list deferred deletions", "namespace", r.Namespace, "error", err)
-		_ = core.Sleep(ctx, core.Backoff{Initial: time.Second, Max: time.Minute}.Delay(retry))
+		return true
+	}) // It fails only when the controller stops.
+	for i := range list.Items {
+		q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&list.Items[i])})
 	}
 }
 

@@ -101,15 +101,13 @@ func (a *Agent) serve(ctx context.Context, watches *sessions, call arm.Call, exp
 	} else if err != nil {
 		answer = arm.CallAnswer{Error: err.Error()}
 	}
-	for retry := 0; ctx.Err() == nil; retry++ {
-		if err = a.server.AnswerCall(ctx, a.cluster, call.ID, answer); err == nil {
-			return
-		}
-		if retry == 0 && ctx.Err() == nil {
+	var warning sync.Once
+	_ = retryBackoff.Retry(ctx, func() error { return a.server.AnswerCall(ctx, a.cluster, call.ID, answer) }, func(err error) bool {
+		warning.Do(func() {
 			a.log.Warn("cannot answer a call of the server; will retry", "call", call.ID, "error", err.Error())
-		}
-		_ = core.Sleep(ctx, retryBackoff.Delay(retry)) // The loop checks the context.
-	}
+		})
+		return true
+	}) // It fails only when the call has ended.
 }
 
 // run sends a call to the API server. Its errors quote neither the request nor the response.

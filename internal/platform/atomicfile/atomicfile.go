@@ -2,31 +2,31 @@
 package atomicfile
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/google/renameio/v2"
 )
 
-// Write replaces a file atomically: a reader sees either the old content or the new. It does not sync, so the
-// new content may not survive a power failure.
+// Write replaces a file atomically: a reader sees either the old content or the new, also after a power failure.
 func Write(path string, content []byte, mode fs.FileMode) error {
-	return replace(path, content, func(f *os.File) error { return f.Chmod(mode) })
+	return Replace(path, mode, func(f *os.File) error {
+		_, err := f.Write(content)
+		return err
+	})
 }
 
-// replace writes a temporary file, calls finish with it, and renames it to path.
-func replace(path string, content []byte, finish func(*os.File) error) error {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+// Replace is like [Write] for a file that a function writes.
+func Replace(path string, mode fs.FileMode, write func(*os.File) error) error {
+	// In the system's folder for temporary files, the new file would get that folder's group and access list.
+	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(mode))
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(content)
-	err = errors.Join(err, finish(f), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
+	defer f.Cleanup()
+	if err := write(f.File); err != nil {
+		return err
 	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return nil
+	return f.CloseAtomicallyReplace()
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // Edit changes the content of a file that belongs to the user, or creates it. Unlike [Write], it follows symbolic
-// links, keeps the file's mode and owner, refuses a file that is read-only, and syncs the new content before it gives
-// up the old. Where a new file cannot take the place of the old one, as with hard links, another owner, a read-only
+// links, keeps the file's mode and owner, and refuses a file that is read-only.
+// Where a new file cannot take the place of the old one, as with hard links, another owner, a read-only
 // directory or a device, it writes into the old one, which is not atomic.
 func Edit(path string, content []byte) error {
 	info, err := os.Stat(path)
@@ -25,7 +25,10 @@ func Edit(path string, content []byte) error {
 	}
 	defer old.Close()
 	if !hasHardLinks(info) {
-		err := replace(path, content, func(f *os.File) error { return errors.Join(copyOwner(f, info), f.Chmod(info.Mode()), f.Sync()) })
+		err := Replace(path, info.Mode().Perm(), func(f *os.File) error {
+			_, err := f.Write(content)
+			return errors.Join(err, copyOwner(f, info), f.Chmod(info.Mode()))
+		})
 		if !errors.Is(err, fs.ErrPermission) {
 			return err
 		}

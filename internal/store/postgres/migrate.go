@@ -34,17 +34,16 @@ func (s *Store) migrate(ctx context.Context, config *pgx.ConnConfig, log *slog.L
 	config = config.Copy()
 	config.RuntimeParams["lock_timeout"] = migrationLockTimeout
 	backoff := core.Backoff{Initial: maxMigrationDelay / 8, Max: maxMigrationDelay}
-	for retry := 0; ; retry++ {
-		if err := s.tryMigrate(ctx, config); !isRetryable(err) {
-			return err
-		}
-		if log != nil {
+	err := backoff.Retry(ctx, func() error { return s.tryMigrate(ctx, config) }, func(err error) bool {
+		if log != nil && isRetryable(err) {
 			log.Warn("the store migration is waiting for another replica or for a long transaction, such as a backup")
 		}
-		if core.Sleep(ctx, backoff.Delay(retry)) != nil {
-			return s.translateError("migrated", ctx.Err())
-		}
+		return isRetryable(err)
+	})
+	if isRetryable(err) {
+		return s.translateError("migrated", ctx.Err())
 	}
+	return err
 }
 
 // tryMigrate upgrades the schema to this release's version. If several replicas start concurrently, one

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"syscall"
 
+	"github.com/gofrs/flock"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/platform/atomicfile"
@@ -74,13 +74,11 @@ func (t tree) readLock(path string) (map[string]pin, error) {
 
 // updateLock sets pins in the lock file. Its other entries remain, because other files may share it.
 func updateLock(path string, changes map[string]pin) error {
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
 	// Parallel builds take turns. Some network file systems cannot lock a directory, and the write is atomic anyway.
-	_ = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX)
+	turn := flock.New(filepath.Dir(path), flock.SetFlag(os.O_RDONLY))
+	_ = turn.Lock()
+	defer turn.Unlock()
+
 	pins, err := tree{}.readLock(path)
 	if err != nil {
 		return err

@@ -9,9 +9,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/Masterminds/semver/v3"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -299,32 +300,16 @@ func (x *Registry) find(name, version string) (*entry, string, error) {
 
 // compatible reports whether the registered version has the wanted major version and is not older.
 func compatible(registered, wanted string) bool {
-	return versionNumbers(registered)[0] == versionNumbers(wanted)[0] && compareVersions(registered, wanted) >= 0
+	return parseVersion(registered).Major() == parseVersion(wanted).Major() && compareVersions(registered, wanted) >= 0
 }
 
-func compareVersions(a, b string) int {
-	x, y := versionNumbers(a), versionNumbers(b)
-	if c := slices.Compare(x[:], y[:]); c != 0 {
-		return c
-	}
-	// A prerelease sorts before its release.
-	preA, preB := strings.Contains(a, "-"), strings.Contains(b, "-")
-	switch {
-	case preA && !preB:
-		return -1
-	case preB && !preA:
-		return 1
-	}
-	return strings.Compare(a, b)
-}
+func compareVersions(a, b string) int { return parseVersion(a).Compare(parseVersion(b)) }
 
-// versionNumbers returns the major, minor and patch numbers. Missing numbers are 0.
-func versionNumbers(version string) (out [3]int) {
-	if i := strings.IndexAny(version, "-+"); i >= 0 {
-		version = version[:i]
+// parseVersion takes missing numbers for 0, and a text that is no version for 0.0.0.
+func parseVersion(text string) *semver.Version {
+	version, err := semver.NewVersion(text)
+	if err != nil {
+		return &semver.Version{}
 	}
-	for i, p := range strings.SplitN(version, ".", 3) {
-		out[i], _ = strconv.Atoi(p)
-	}
-	return out
+	return version
 }

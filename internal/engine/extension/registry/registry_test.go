@@ -87,3 +87,9 @@ func TestFindPicksExactOrNewestCompatibleVersion(t *testing.T) {
 		t.Errorf("without a base resolver: got %v, want an error about the missing cluster", err)
 	}
 }
+
+func TestPrereleasesAreOrderedByTheirNumbers(t *testing.T) {
+	if !compatible("1.0.0-rc.10", "1.0.0-rc.2") || compatible("1.0.0-rc.2", "1.0.0-rc.10") || !compatible("1.0.0", "1.0.0-rc.10") {
+		t.Error("rc.2, rc.10 and their release are not in this order")
+	}
+}

@@ -11,17 +11,19 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"syscall"
+
+	"github.com/gofrs/flock"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 )
 
 // Records stores stack records in one file.
@@ -69,19 +71,7 @@ func (r *Records) write(f file) (err error) {
 	if err != nil {
 		return err
 	}
-	temporary, err := os.CreateTemp(filepath.Dir(r.path), filepath.Base(r.path)+".new*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temporary.Name())
-	_, err = temporary.Write(append(raw, '\n'))
-	if err == nil {
-		err = temporary.Sync()
-	}
-	if err = errors.Join(err, temporary.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(temporary.Name(), r.path); err != nil {
+	if err := atomicfile.Write(r.path, append(raw, '\n'), 0o600); err != nil {
 		return err
 	}
 	dir, err := os.Open(filepath.Dir(r.path))
@@ -208,40 +198,30 @@ func (s *session) store() error {
 	return nil
 }
 
-func (r *Records) lock(id core.ID) (*os.File, error) {
+func (r *Records) lock(id core.ID) (*flock.Flock, error) {
 	name := r.path + ".lock"
-	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	lock := flock.New(name)
+	locked, err := lock.TryLock()
 	if err != nil {
-		return nil, core.Errorf(core.CodeUnavailable, "cannot lock %s: %w", r.path, err)
+		return nil, core.Errorf(core.CodeUnavailable, "cannot lock %s: %w; it needs a writable folder that supports flock", r.path, err)
 	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		defer f.Close()
-		if !errors.Is(err, syscall.EWOULDBLOCK) {
-			return nil, core.Errorf(core.CodeUnavailable, "cannot lock %s: %w; move it to a file system that supports flock", r.path, err)
-		}
+	if !locked {
 		holder := "another process"
 		if b, err := os.ReadFile(name); err == nil && len(bytes.TrimSpace(b)) > 0 {
 			holder = "process " + string(bytes.TrimSpace(b))
 		}
 		return nil, stack.LockedError(id, holder)
 	}
-	if err = f.Truncate(0); err == nil {
-		_, err = f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
+	if err := os.WriteFile(name, fmt.Appendln(nil, os.Getpid()), 0o600); err != nil {
+		return nil, errors.Join(core.Errorf(core.CodeUnavailable, "cannot lock %s: %w", r.path, err), lock.Unlock())
 	}
-	if err != nil {
-		return nil, errors.Join(core.Errorf(core.CodeUnavailable, "cannot lock %s: %w", r.path, err), unlock(f))
-	}
-	return f, nil
-}
-
-func unlock(f *os.File) error {
-	return errors.Join(syscall.Flock(int(f.Fd()), syscall.LOCK_UN), f.Close())
+	return lock, nil
 }
 
 type session struct {
 	records *Records
 	ctx     context.Context
-	lock    *os.File
+	lock    *flock.Flock
 	log     *os.File
 
 	stack.WorkingCopy // Its lock also guards the fields below.
@@ -298,5 +278,5 @@ func (s *session) Close() error {
 		}
 		err = errors.Join(err, s.log.Close())
 	}
-	return errors.Join(err, unlock(s.lock))
+	return errors.Join(err, s.lock.Unlock())
 }

@@ -218,11 +218,7 @@ func (s *Session) writeRecord(ctx context.Context, next record, values map[strin
 // outlastOutage repeats a write while the store is unavailable, until ctx is done.
 func outlastOutage(ctx context.Context, write func() error) error {
 	backoff := core.Backoff{Initial: 20 * time.Millisecond, Max: time.Second}
-	for retry := 0; ; retry++ {
-		if err := write(); !core.IsCode(err, core.CodeUnavailable) || core.Sleep(ctx, backoff.Delay(retry)) != nil {
-			return err
-		}
-	}
+	return backoff.Retry(ctx, write, func(err error) bool { return core.IsCode(err, core.CodeUnavailable) })
 }
 
 // save stores a new version of the state.
