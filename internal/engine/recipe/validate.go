@@ -48,13 +48,44 @@ func (e *Engine) Validate(ctx context.Context, r Request, unknown []string) ([]c
 	}
 	run.Context = buildContext(env, def, run.Scope, r)
 	run.Context.CloudProvider = e.cloudProviderContext(r.Resource, run.Scope)
-	text, err := reading(ctx, def, func(ctx context.Context, _ Definition) (string, error) {
-		return driver.PredictRefusal(ctx, run, unknown)
-	})
+	return run.predictRefusal(ctx, driver, unknown)
+}
+
+// predictRefusal returns the mistake for which the recipe itself would refuse a run, if there is one. A refusal is only a text, so its
+// target is the first optional parameter without which the recipe would answer differently.
+func (r Run) predictRefusal(ctx context.Context, driver Driver, unknown []string) ([]core.Error, error) {
+	predict := func(run Run) (string, error) {
+		return reading(ctx, r.Definition, func(ctx context.Context, _ Definition) (string, error) {
+			return driver.PredictRefusal(ctx, run, unknown)
+		})
+	}
+	text, err := predict(r)
 	if text == "" {
 		return nil, err
 	}
-	return []core.Error{{Code: core.CodeRecipeDeployment, Target: "recipe.parameters", Message: text}}, nil
+	declared, err := reading(ctx, r.Definition, driver.Parameters)
+	if err != nil {
+		return nil, err
+	}
+
+	mistake := core.Error{Code: core.CodeRecipeDeployment, Target: "recipe.parameters", Message: text}
+	for _, name := range r.Supplied[:min(len(r.Supplied), maxMistakes)] {
+		if declared[name] == nil || isRequired(declared[name]) {
+			continue
+		}
+		without := r
+		without.Parameters = maps.Clone(r.Parameters)
+		delete(without.Parameters, name)
+		other, err := predict(without)
+		if err != nil {
+			break // The mistake is known, and only its parameter is not.
+		}
+		if other != text {
+			mistake.Target += "." + name
+			break
+		}
+	}
+	return []core.Error{mistake}, nil
 }
 
 // maxMistakes ends the search for mistakes in parameters, of which a request may have any number.
