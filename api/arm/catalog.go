@@ -57,6 +57,8 @@ type CatalogParameter struct {
 	// Required means that each request must set it, and Registered that the environment's value applies unless a request does.
 	Required   bool `json:"required,omitempty"`
 	Registered bool `json:"registered,omitempty"`
+	// Common marks the few parameters that most teams set, and all those of a recipe that has only a few.
+	Common bool `json:"common,omitempty"`
 	// Default is the value that otherwise applies, as JSON. It is empty for a parameter that may hold a secret.
 	Default string `json:"default,omitempty"`
 }

@@ -122,7 +122,7 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 		return l.leavesToResource(ready.Reason, "", note, resource)
 	case reason == radapp.ReasonProvisioningFailed && refusedAsInvalid(r):
 		return l.failsWith(reason, ready.Message,
-			suggest("correct the Recipe; ", "radial resource-type show "+typeOf(r)).followedBy(" lists its valid parameters"))
+			suggest("correct the Recipe; ", "radial catalog "+typeOf(r)).followedBy(" lists its valid parameters"))
 	case failing:
 		return conditionProblem(l, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 	case resource.failing():

@@ -35,8 +35,9 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Use: "catalog [TYPE]", Aliases: []string{"catalogue"}, Short: "Show what you can request, and how", Args: cobra.MaximumNArgs(1),
 		Long: `List the types that the environments offer, through their own recipes or through recipe packs.
 
-With TYPE, print a Recipe object that requests it, the annotation that connects a workload to it,
-the variables that the workload gets, and all parameters. -o manifest prints only the Recipe.
+With TYPE, print a Recipe object that requests it, the fields that most teams set, the annotation
+that connects a workload to it, and the variables that the workload gets. -o wide adds all other
+parameters, and -o manifest prints only the Recipe.
 TYPE may be a product, such as postgres or redis.
 
 -o schema prints a JSON Schema of the Recipes that are offered. Editors complete spec.parameters
@@ -45,7 +46,7 @@ with it, and radial validate --schema checks a chart against it without a sign-i
   radial catalog postgres
   radial catalog redis -o manifest > templates/redis.yaml
   radial catalog -e production -o schema > recipes.schema.json`,
-		Annotations: cmdutil.Formats("name", manifestFormat, schemaFormat), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes),
+		Annotations: cmdutil.Formats("wide", "name", manifestFormat, schemaFormat), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error { return o.run(ctx, cp, args) }),
 	}
 	f.EnvironmentFlag(c, &o.environment, "show only what this environment offers (default: all environments)")
@@ -99,7 +100,7 @@ func (o options) run(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 		_, err = fmt.Fprint(cp.Term.Out, catalog.Example.Manifest)
 		return err
 	}
-	return cp.Term.Show(ui.View{Data: catalog, Text: exampleText(catalog.Types[0], catalog.Example), Names: []string{name}})
+	return cp.Term.Show(ui.View{Data: catalog, Text: exampleText(catalog.Types[0], catalog.Example, cp.Term.Wide), Names: []string{name}})
 }
 
 // selectedEnvironment returns the name or the id of the environment that the flags select, or "" for all.
@@ -267,31 +268,4 @@ func listView(catalog arm.Catalog, where string) ui.View {
 		names = append(names, t.Name)
 	}
 	return ui.View{Data: catalog, Table: table, Names: names}
-}
-
-func exampleText(t arm.CatalogType, e *arm.CatalogExample) string {
-	text := ui.Fields("Type", t.Name, "Description", description(t), "Offered in", offeredIn(t, environmentLabels([]arm.CatalogType{t})),
-		"Recipes", recipeNames(t.Offers...), "Properties", "see radial resource-type show "+t.Name)
-	text += "\nTo request it, add this to your chart:\n\n" + e.Manifest
-	text += "\nTo connect a workload, annotate it:\n\n" + e.Annotations
-	if len(e.Variables) > 0 {
-		text += "\nIts containers get these variables:\n\n" + strings.Join(e.Variables, "\n") + "\n"
-	}
-	if len(e.Parameters) > 0 {
-		text += fmt.Sprintf("\nIn environment %q, spec.parameters takes:\n\n%s", ui.NameFromID(e.Environment), parametersText(e.Parameters))
-	}
-	if len(e.LockedParameters) > 0 {
-		text += "\nThese parameters are locked: " + ui.Printable(strings.Join(e.LockedParameters, ", ")) + "\n"
-	}
-	if len(e.Rules) > 0 {
-		rules := ui.NewTable("FROM", "SELF", "RULE")
-		for _, r := range e.Rules {
-			rules.Add(r.Source, cmp.Or(r.Path, "properties"), ui.RuleText(r.Rule, r.Message))
-		}
-		text += "\nThe request must meet these rules:\n\n" + strings.TrimRight(rules.String(), "\n") + "\n"
-	}
-	if len(e.Notes) > 0 {
-		text += "\n" + strings.Join(e.Notes, "\n") + "\n"
-	}
-	return text
 }

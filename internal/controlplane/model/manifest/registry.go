@@ -200,7 +200,7 @@ func (r *Registry) Lookup(resourceType, apiVersion string) (*TypeVersion, error)
 	s := r.snapshot.Load()
 	t := s.find(resourceType)
 	if t == nil {
-		hint := "register it with radial resource-type create, or see radial resource-type list"
+		hint := "register it with radial resource-type create -f FILE, or see radial resource-type list"
 		if similar := NearestTypes(resourceType, s.namesAndAliases()); len(similar) > 0 {
 			hint = "did you mean " + strings.Join(similar, " or ") + "?"
 		}

@@ -52,8 +52,15 @@ func parametersOf(o outline.Outline, d recipe.Description, locks []string) (all 
 	return all
 }
 
+// usual has the parameters that most teams set. Recipes of any origin share these names.
+var usual = []string{"size", "version", "database", "username", "storage", "replicas", "backupSchedule"}
+
+// fewParameters is the number of parameters up to which a reader needs no selection.
+const fewParameters = 7
+
 func catalogParameters(all []parameter) (shown []arm.CatalogParameter) {
 	for _, p := range all {
+		p.Common = len(all) <= fewParameters || p.Required || slices.Contains(usual, p.Name)
 		shown = append(shown, p.CatalogParameter)
 	}
 	return shown

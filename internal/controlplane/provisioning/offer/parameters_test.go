@@ -31,7 +31,27 @@ func TestParametersShowNoSecretAndNoLockedParameter(t *testing.T) {
 		{Name: "replicas", Type: "int", Description: "How many.", Default: "1"}, {Name: "seed", Type: "string"},
 		{Name: "size", Type: "string", Description: "How large.", Required: true}, {Name: "storage", Type: "string", Registered: true},
 	}
+	for i := range want {
+		want[i].Common = true
+	}
 	if diff := cmp.Diff(want, catalogParameters(parametersOf(outline.Outline{}, d, []string{"image"}))); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestOnlyTheUsualAndTheRequiredOfManyParametersAreCommon(t *testing.T) {
+	all := []parameter{{CatalogParameter: arm.CatalogParameter{Name: "zone", Required: true}}}
+	for _, name := range []string{"backupBucket", "backupKeep", "backupSchedule", "generated", "image", "settings", "storage"} {
+		all = append(all, parameter{CatalogParameter: arm.CatalogParameter{Name: name}})
+	}
+
+	var common []string
+	for _, p := range catalogParameters(all) {
+		if p.Common {
+			common = append(common, p.Name)
+		}
+	}
+	if diff := cmp.Diff([]string{"zone", "backupSchedule", "storage"}, common); diff != "" {
 		t.Error(diff)
 	}
 }
