@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -97,9 +96,7 @@ Commands select a control plane in this order:
 	f.CompleteFlag(root, "output", cmdutil.CompleteFormats)
 	f.CompleteFlag(root, "context", cmdutil.CompleteContexts)
 	_ = root.MarkPersistentFlagDirname("dir") // It fails only for a flag that does not exist.
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return exit.Usagef("%w (see %s --help)", err, c.CommandPath())
-	})
+	root.SetFlagErrorFunc(invalidFlag)
 	addCommands(root, f, o.args[1:])
 	enforceUsage(root)
 	addVersionFlag(root)
@@ -164,11 +161,7 @@ func enforceUsage(c *cobra.Command) {
 		if len(words) == 0 {
 			return c.Help()
 		}
-		hint := ""
-		if similar := suggest(c, words); len(similar) > 0 {
-			hint = "; did you mean " + strings.Join(similar, " or ") + "?"
-		}
-		return exit.Usagef("%s: unknown command %q%s (see %s --help)", c.CommandPath(), words[0], hint, c.CommandPath())
+		return unknownCommand(c, words)
 	}
 }
 

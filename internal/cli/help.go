@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,30 +15,39 @@ import (
 // dailyCommand is a line of the first screen of the help.
 type dailyCommand struct{ path, purpose string }
 
-// tasks has the commands of an ordinary day, in the order in which a new user needs them. The help of each has examples.
+// tasks has the commands of an ordinary week, in the order in which a new user needs them. The help of each has examples.
 var tasks = []struct {
 	title    string
 	commands []dailyCommand
 }{
-	{"Deploy a chart with Helm, Argo CD or Flux", []dailyCommand{
+	{"Add a database to a chart that Helm, Argo CD or Flux deploys", []dailyCommand{
 		{"catalog", "See which databases you can request, and what to add to your chart"},
+		{"adopt", "Find the workloads and databases that already run"},
 		{"validate", "Check the chart before you merge: helm template . | radial validate -"},
 		{"wait", "Wait until an application is ready"},
 	}},
-	{"Work with what runs", []dailyCommand{
+	{"Look", []dailyCommand{
 		{"app list", "List the applications with their environments and health"},
 		{"show", "Describe an application, a workload or a database"},
-		{"graph", "Print what uses what, as a tree"},
-		{"dashboard", "Open the graph, the history and the logs in a browser"},
+		{"why", "Explain why it is not ready, and what to do next"},
+		{"graph", "Print what uses what"},
 		{"logs", "Print or follow the logs of all its pods"},
-		{"run", "Open a database's prompt, or run a local program with its variables"},
-		{"why", "Explain why something is not ready, and what to do next"},
-		{"drift", "Find and repair what somebody has changed by hand"},
+		{"dashboard", "Open all of this in a browser"},
 	}},
-	{"Deploy Bicep", []dailyCommand{
-		{"stack what-if", "Preview what a Bicep file would change"},
-		{"stack apply", "Deploy a Bicep file, or promote it to the next environment"},
-		{"plan", "Review and approve a change that waits for approval"},
+	{"Look after data", []dailyCommand{
+		{"run", "Open a database's prompt, or run a local program with its variables"},
+		{"backup", "Back up a database, or restore it"},
+		{"recovery", "Bring back a database that was deleted"},
+		{"resource copy", "Copy one database into another"},
+		{"resource rotate-password", "Give a database and its clients a new password"},
+		{"plan", "Review and approve a change that waits"},
+	}},
+	{"Run the platform", []dailyCommand{
+		{"env", "Create environments, and choose their protections"},
+		{"team", "Give a team its namespace and its permissions"},
+		{"recipe", "Choose, test and roll out the templates that provision databases"},
+		{"drift", "Find and repair what somebody has changed by hand"},
+		{"doctor", "Find out what is wrong in a cluster"},
 	}},
 }
 
@@ -46,15 +56,25 @@ const firstScreen = `Radial provisions the databases that your chart requests, a
 Usage:
   radial [command]
 %s
-To begin, sign in with radial login, or run all of Radial on this machine with radial dev start.
-For workloads that already run, begin with radial adopt.
-The manual, to which messages refer as docs/, is %s.
+For Bicep, preview a file with radial stack what-if, and deploy it with radial stack apply.
+For services without a chart, see radial services --help.
 
-  radial COMMAND --help   explains a command, with examples
-  radial help --all       lists all commands, also those for environments, teams and administration
+Begin with radial login, or run all of Radial on this machine with radial dev start.
+Add --help to a command for examples, or run radial help --all for all commands.
+The manual, to which messages refer as docs/, is %s.
 
 Flags:
 %s`
+
+// isDaily reports whether the first screen has a command, such as "backup restore", or its parent.
+func isDaily(path string) bool {
+	for _, task := range tasks {
+		if slices.ContainsFunc(task.commands, func(c dailyCommand) bool { return strings.HasPrefix(path+" ", c.path+" ") }) {
+			return true
+		}
+	}
+	return false
+}
 
 // addHelp makes the help of the root show only the tasks, unless radial help --all asks for every command.
 func addHelp(root *cobra.Command) {
@@ -71,7 +91,7 @@ func addHelp(root *cobra.Command) {
 		for _, task := range tasks {
 			fmt.Fprintf(&list, "\n%s:\n", task.title)
 			for _, command := range task.commands {
-				fmt.Fprintf(&list, "  %-15s %s\n", command.path, command.purpose)
+				fmt.Fprintf(&list, "  %-25s %s\n", command.path, command.purpose)
 			}
 		}
 		bin, _ := dev.Bin() // Without it, the help describes where the manual is.

@@ -40,10 +40,11 @@ func TestFirstScreenHasFewCommandsWithExamples(t *testing.T) {
 			}
 		}
 	}
-	if lines := strings.Count(screen, "\n"); n > 14 || lines > 42 || !strings.Contains(screen, "radial help --all") {
-		t.Errorf("the first screen has %d commands in %d lines, want at most 14 in 42, and the way to the rest:\n%s", n, lines, screen)
+	beforeFlags, _, _ := strings.Cut(screen, "\nFlags:")
+	if lines := strings.Count(beforeFlags, "\n"); n > 21 || lines > 40 || !strings.Contains(screen, "radial help --all") {
+		t.Errorf("the first screen has %d commands in %d lines, want at most 21 in 40, and the way to the rest:\n%s", n, lines, screen)
 	}
-	if got := helpOf(t, "kubectl-radial", "--help"); !strings.Contains(got, "  kubectl radial help --all") {
+	if got := helpOf(t, "kubectl-radial", "--help"); !strings.Contains(got, " kubectl radial help --all") {
 		t.Errorf("the plugin does not call itself kubectl radial:\n%s", got)
 	}
 }

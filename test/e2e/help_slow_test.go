@@ -39,8 +39,8 @@ func TestHelpAloneLeadsThroughAnOrdinaryDay(t *testing.T) {
 		}
 	}
 	daily := firstScreenCommand.FindAllStringSubmatch(run("--help"), -1)
-	if len(daily) != 14 {
-		t.Fatalf("found the commands %q on the first screen, want 14", daily)
+	if len(daily) != 21 {
+		t.Fatalf("found the commands %q on the first screen, want 21", daily)
 	}
 	run(examples("env create")[0])
 	run(examples("stack what-if")[0])
@@ -57,7 +57,7 @@ func TestHelpAloneLeadsThroughAnOrdinaryDay(t *testing.T) {
 			}
 			run("validate redis.yaml -e production")
 		case "run": // Its examples need a database's client. TestApplicationIsTheSubject runs the command.
-		case "stack what-if", "stack apply": // Their examples ran first, because the others need an application.
+		case "adopt", "backup", "resource copy", "resource rotate-password", "doctor": // Their examples need a chart's namespace.
 		case "dashboard": // It opens a browser.
 		case "plan": // Its examples follow at the end.
 		default:

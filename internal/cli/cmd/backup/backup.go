@@ -17,6 +17,9 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup", Aliases: []string{"backups"}, Short: "Back up and restore the data of a resource",
+		Example: `  radial backup list orders -n shop
+  radial backup create orders -n shop
+  radial backup restore orders -n shop --new orders-restored`,
 		Long: `Back up and restore the data services of the bundled recipes, and any PostgreSQL, MySQL or MongoDB
 database that has connection data.
 

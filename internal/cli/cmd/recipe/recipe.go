@@ -53,6 +53,8 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	o := &recipeOptions{}
 	c := &cobra.Command{
 		Use: "recipe", Aliases: []string{"recipes"}, Short: "Manage the recipes that provision resources in an environment",
+		Example: `  radial recipe list -e production
+  radial recipe register default -e staging --resource-type redisCaches --template-path builtin:valkey`,
 	}
 	c.PersistentFlags().VarP(&o.environments, "environment", "e",
 		"environment name or id (default: the one set by radial env switch, or \"default\")")

@@ -24,6 +24,8 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "recovery", Short: "Bring back the data of deleted resources and stacks",
+		Example: `  radial recovery list
+  radial recovery undelete orders -e production`,
 		Long: `The volumes of a resource or a stack are kept for the recovery window of its environment after
 their PVCs are deleted, by Radial or by anybody else. The volumes that were lost together are
 listed as one set of deleted data, with the request and the passwords that belong to them.

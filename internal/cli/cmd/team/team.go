@@ -21,7 +21,11 @@ import (
 
 // NewCommand returns radial team.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	c := &cobra.Command{Use: "team", Aliases: []string{"teams"}, Short: "Manage teams"}
+	c := &cobra.Command{
+		Use: "team", Aliases: []string{"teams"}, Short: "Manage teams",
+		Example: `  radial team list
+  radial team create billing -e production --member group:corp:billing`,
+	}
 	c.AddCommand(teamCreate(f), teamList(f), teamShow(f), teamExport(f), teamDelete(f))
 	return c
 }
