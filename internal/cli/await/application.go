@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -296,6 +297,14 @@ func failure(title, reason string, e arm.Explanation) error {
 	text := diagnose.Text(e)
 	if len(e.Chain) > 0 && e.Chain[0].Reason == diagnose.ReasonMemberNotReady {
 		text = diagnose.Details(e)
+	}
+
+	// The message of an approval is long, and the chain has it too.
+	isApproval := func(c arm.Cause) bool { return c.Reason == radapp.ReasonWaitingForApproval && strings.Contains(text, c.Message) }
+	if i := slices.IndexFunc(e.Chain, isApproval); i >= 0 {
+		message := e.Chain[i].Message
+		reason = strings.Replace(reason, message, "its change waits for approval", 1)
+		text = strings.Replace(text, message, ui.Wrap(message, "     "), 1)
 	}
 	return errors.New(strings.TrimSpace(fmt.Sprintf("%s has failed: %s\n%s", title, reason, text)))
 }

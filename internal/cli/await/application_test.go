@@ -2,6 +2,7 @@ package await
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -70,6 +71,19 @@ func TestAFailureNamesItsCauseOnce(t *testing.T) {
 		if got := failure("application shop", "web is Failed.", e).Error(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestAFailureHasTheMessageOfAnApprovalOnceAndInShortLines(t *testing.T) {
+	message := "the change waits for the approval of plan 1, because it" + strings.Repeat(" deletes data,", 20) + " and more"
+	e := arm.Explanation{Chain: []arm.Cause{
+		{Kind: "Application", Name: "shop", Message: "its health is Failed: db is Failed: " + message},
+		{Kind: "Recipe", Namespace: "shop", Name: "db", Reason: "WaitingForApproval", Message: message},
+	}}
+
+	got := failure("application shop", "db is Failed: "+message, e).Error()
+	if strings.Count(got, "plan 1") != 1 || strings.Count(got, "\n") != 4 {
+		t.Errorf("got\n%s\nwant the message once, in four lines", got)
 	}
 }
 

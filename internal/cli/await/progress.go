@@ -22,7 +22,12 @@ import (
 
 // followRecipe shows why a Recipe is not ready. reason is the result of [recipeProgress].
 func (f *waitReporter) followRecipe(ctx context.Context, subject string, r *radapp.Recipe, reason string) {
-	if reason != unseen && isProvisioning(r) {
+	if reason != unseen && hasReason(r, radapp.ReasonWaitingForApproval) {
+		f.stop()
+		f.factory.Term.ReportApproval(subject + ": " + reason)
+		return
+	}
+	if reason != unseen && hasReason(r, radapp.ReasonProvisioning) {
 		reason = beingProvisioned
 	}
 	operation := ""
@@ -32,9 +37,10 @@ func (f *waitReporter) followRecipe(ctx context.Context, subject string, r *rada
 	f.follow(ctx, subject, reason, operation)
 }
 
-func isProvisioning(r *radapp.Recipe) bool {
+// hasReason reports whether the Ready condition of a Recipe has a reason.
+func hasReason(r *radapp.Recipe, reason string) bool {
 	ready := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
-	return ready != nil && ready.Reason == radapp.ReasonProvisioning
+	return ready != nil && ready.Reason == reason
 }
 
 // followWorkload shows why a workload is not ready. While it is held for a Recipe, that is what the Recipe waits for.

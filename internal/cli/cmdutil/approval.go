@@ -46,7 +46,7 @@ func (f *Factory) awaitApproval(ctx context.Context, refusal error) error {
 			f.Term.PrintLine(ui.OneLine("Plan " + before.Name + " is stale: " + before.Reason + "."))
 		}
 	}
-	f.Term.ReportWaiting(refusal.Error())
+	f.Term.ReportApproval(refusal.Error())
 	plan, err := api.AwaitDecision(ctx, waiting.Name)
 	switch {
 	case core.IsCode(err, core.CodeNotFound):

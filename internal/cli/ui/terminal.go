@@ -53,6 +53,8 @@ type Terminal struct {
 	showsProgress bool
 	// printed has the lines of progress that have been printed since then. mu guards it.
 	printed map[string]bool
+	// approval is the last message of [Terminal.ReportApproval]. mu guards it.
+	approval string
 }
 
 // Adapt applies the user's settings for colors and progress, makes standard error printable, and lets ctx end a prompt.
@@ -163,6 +165,25 @@ func (term *Terminal) ReportWaiting(reason string) {
 		term.PrintLine("Waiting: " + line)
 	case term.showsProgress && !term.Terminal && !isRepeated:
 		term.PrintLine(Capitalize(line))
+	}
+}
+
+// ReportApproval is like [Terminal.ReportWaiting] for the message of a change that waits for approval. That message is long, so it is
+// printed once, with a line for each sentence, and neither the progress nor a timeout repeats it.
+func (term *Terminal) ReportApproval(message string) {
+	term.mu.Lock()
+	isRepeated := term.approval == message
+	term.approval = message
+	term.Progress = "the change still waits for approval"
+	term.mu.Unlock()
+	if isRepeated {
+		return
+	}
+
+	start := "Waiting: "
+	for sentence := range strings.SplitAfterSeq(OneLine(message), ". ") {
+		term.PrintLine(start + Wrap(sentence, "  "))
+		start = "  "
 	}
 }
 
