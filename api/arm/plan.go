@@ -65,6 +65,8 @@ type Plan struct {
 	Unknown []string `json:"unknown,omitempty"`
 	// CannotApprove says why the caller may not approve a plan that waits for approval. It is empty if the caller may.
 	CannotApprove string `json:"cannotApprove,omitempty"`
+	// CannotApply says who applies a plan that is ready or approved, if the caller cannot do that with the action apply.
+	CannotApply string `json:"cannotApply,omitempty"`
 }
 
 // The values of [Plan].Kind.

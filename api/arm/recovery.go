@@ -61,6 +61,8 @@ type DeletedResource struct {
 	RecordLost bool `json:"recordLost,omitempty"`
 	// CannotUndelete says why the caller cannot bring the entry back, if that is so.
 	CannotUndelete string `json:"cannotUndelete,omitempty"`
+	// CannotPurge says who may purge the entry, if the caller may not.
+	CannotPurge string `json:"cannotPurge,omitempty"`
 }
 
 // OutsideData is what a deleted resource still has in a cloud or on a shared server. It runs, and costs money, until it is purged.

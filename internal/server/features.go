@@ -32,6 +32,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/routes/resourceapi"
 	"github.com/radial-project/radial/internal/controlplane/routes/resourcetype"
 	"github.com/radial-project/radial/internal/controlplane/view/finding"
+	"github.com/radial-project/radial/internal/controlplane/view/topology"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -61,6 +62,10 @@ func (s *Server) newPlans() *plan.Service {
 		Connect: s.connectCluster, Resumed: s.pause.Resumed, Metrics: s.o.Metrics,
 		Readers: func(ctx context.Context, resource core.ID, recipe core.Owner, last radapp.SecretStatus) ([]string, error) {
 			return s.topology.ReadersOf(ctx, resource, recipe, last) // The topology is made after the plans.
+		},
+		Clients: func(ctx context.Context, resource core.ID) (arm.ClientList, error) {
+			// A deletion does not touch an external database, so the workloads that only have its host do not count.
+			return s.topology.Clients(ctx, resource, "", func(topology.OwnedObject) (bool, error) { return false, nil })
 		},
 		RequireConsent: func(ctx context.Context, rows []core.Resource, forecasts map[string]arm.ResourceForecast) error {
 			return s.recovery.Consent.CheckPlanned(ctx, rows, forecasts)

@@ -86,18 +86,33 @@ func PlanSummary(p arm.Plan) string {
 		target = o.Kind + " " + o.Namespace + "/" + o.Name
 	}
 
+	timeLabel, at := "Expires", p.ExpiresAt
+	if p.AppliedAt != nil {
+		timeLabel, at = "Applied", *p.AppliedAt
+	}
+
 	var b strings.Builder
 	b.WriteString(ui.Fields(
 		"Plan", p.Name, "For", p.Kind+" of "+target, "State", p.State, "Reason", p.Reason, "Author", author,
-		"Expires", ui.FormatTime(p.ExpiresAt), "Decision", decision, "Operation", p.Operation, "Changes", p.Summary,
+		timeLabel, ui.FormatTime(at), "Decision", decision, "Operation", p.Operation, "Changes", p.Summary,
 	))
 	if len(p.Effects) > 0 {
-		b.WriteString("\nWhen it is applied, it:\n")
+		b.WriteString("\n" + effectsHeading(p.State) + "\n")
 	}
 	for _, text := range p.Effects {
 		ui.Layoutf(&b, "  * %s\n", ui.OneLine(text))
 	}
 	return b.String()
+}
+
+func effectsHeading(state string) string {
+	switch state {
+	case arm.PlanReady, arm.PlanWaiting, arm.PlanApproved:
+		return "When it is applied, it:"
+	case arm.PlanApplied:
+		return "It has been applied. Its preview said that it:"
+	}
+	return "It has not been applied. Its preview said that it:"
 }
 
 func planText(p arm.Plan) string {

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -9,7 +8,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 )
 
-// UndoText says whether a deletion that happens now can be undone, and until when.
+// UndoText says whether a deletion can be undone, and for how long. It has no date, because a plan may be read long after its deletion.
 func UndoText(u arm.Undo) string {
 	if u.Seconds == 0 {
 		return "cannot be undone: " + OneLine(u.Reason)
@@ -18,7 +17,7 @@ func UndoText(u arm.Undo) string {
 	if text = window.String(); window%(24*time.Hour) == 0 {
 		text = Pluralize(int(window/(24*time.Hour)), "day")
 	}
-	text = fmt.Sprintf("can be undone for %s, until %s if deleted now", text, time.Now().Add(window).Format("2006-01-02 15:04"))
+	text = "can be undone for " + text + " afterwards"
 	if u.Running {
 		text += "; until then it still runs and costs money"
 	}

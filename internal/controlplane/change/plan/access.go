@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -95,6 +96,44 @@ func whyNotApprove(ctx context.Context, r *record) (string, error) {
 	return "", nil
 }
 
+func (r *record) checkAuthor(ctx context.Context) error {
+	if r.Author != authorOf(ctx, "") {
+		return core.Errorf(core.CodePlanRefused, "plan %s was made by %s, and only its author can apply it", r.Name, r.Author)
+	}
+	return nil
+}
+
+// checkApplier fails unless the caller is the one who applies a plan.
+func (r *record) checkApplier(ctx context.Context) error {
+	if r.Author == server || r.Unattended {
+		return core.Errorf(core.CodePlanRefused, "the server applies plan %s automatically when it is approved", r.Name)
+	}
+	return r.checkAuthor(ctx)
+}
+
+// checkRequest fails unless the server can send the request of a plan.
+func (r *record) checkRequest() error {
+	if r.Kind == arm.PlanOfRotation {
+		return core.Errorf(core.CodePlanRefused, "plan %s is for a rotation: run radial resource rotate-password %s", r.Name, r.Target)
+	}
+	if r.row.Sealed[secretRequest] == nil {
+		return core.Errorf(core.CodePlanRefused, "the request of plan %s is not stored, as when it has a kubeConfig: "+
+			"send it again, for a template with --plan %[1]s", r.Name)
+	}
+	return nil
+}
+
+// whyNotApply says why the action apply would refuse the caller a plan that is ready or approved, or returns "".
+func whyNotApply(ctx context.Context, r *record) string {
+	if r.State != arm.PlanReady && r.State != arm.PlanApproved {
+		return ""
+	}
+	if err := cmp.Or(r.checkApplier(ctx), r.checkRequest()); err != nil {
+		return core.AsError(err).Message
+	}
+	return ""
+}
+
 // affected returns the ids of what a plan changes, as far as the caller may read that.
 func (r *record) affected(ctx context.Context) (ids []string) {
 	visible := r.viewer(ctx)
@@ -114,6 +153,7 @@ func (s *Service) show(ctx context.Context, r *record) (out arm.Plan, err error)
 	effects := r.explain(ctx)
 	out = r.Plan
 	out.Effects = textsOf(effects)
+	out.CannotApply = whyNotApply(ctx, r)
 	refusal, err := whyNotApprove(ctx, r)
 	if err != nil {
 		return out, err

@@ -369,10 +369,13 @@ func (s *Service) admitNamed(ctx context.Context, p Proposal, name string) (Admi
 // readOwn returns a plan of the caller. Its request contains its author's secrets, so nobody else may use it.
 func (s *Service) readOwn(ctx context.Context, name string) (*record, error) {
 	r, err := s.readVisible(ctx, name)
-	if err == nil && r.Author != authorOf(ctx, "") {
-		return nil, core.Errorf(core.CodePlanRefused, "plan %s was made by %s, and only its author can apply it", r.Name, r.Author)
+	if err != nil {
+		return nil, err
 	}
-	return r, err
+	if err := r.checkAuthor(ctx); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // verify previews the request of a plan again. If anything has moved, it ends the plan and fails with PlanStale.

@@ -55,6 +55,8 @@ type Options struct {
 	Connect func(ctx context.Context, cluster string) (*kubernetes.Target, error)
 	// Readers names the workloads that read the Secret of a resource's Recipe, as far as the caller may see them.
 	Readers func(ctx context.Context, resource core.ID, recipe core.Owner, last radapp.SecretStatus) ([]string, error)
+	// Clients lists the clients of a resource, as far as the caller may see them.
+	Clients func(ctx context.Context, resource core.ID) (arm.ClientList, error)
 	// RequireConsent, if set, fails if one of the rows that a request writes would switch to an empty database without consent. The
 	// forecasts are keyed by [core.ID.Key].
 	RequireConsent func(ctx context.Context, rows []core.Resource, forecasts map[string]arm.ResourceForecast) error

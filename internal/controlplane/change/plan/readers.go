@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -85,5 +84,5 @@ func (s *Service) readerEffects(ctx context.Context, r *record) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("affects %s: %s", readers, core.Truncate(strings.Join(names, ", "), 500))}
+	return []string{fmt.Sprintf("affects %s: %s", readers, firstNames(names))}
 }

@@ -124,7 +124,7 @@ func (s API) get(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 	if !strings.EqualFold(p.State, r.Query("state")) { // A client that only waits must not keep the clusters watched.
-		out.Effects = append(out.Effects, s.readerEffects(r.Context(), p)...)
+		out.Effects = slices.Concat(out.Effects, s.readerEffects(r.Context(), p), s.clientEffects(r.Context(), p))
 	}
 	return respond(w, out)
 }
@@ -193,21 +193,11 @@ func (s API) apply(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	if p.Author == server || p.Unattended {
-		return core.Errorf(core.CodePlanRefused, "the server applies plan %s automatically when it is approved", p.Name)
-	}
-	if p, err = s.readOwn(r.Context(), p.Name); err == nil {
-		err = p.checkUsable()
-	}
-	if err != nil {
+	if err := p.checkApplier(r.Context()); err != nil {
 		return err
 	}
-	if p.Kind == arm.PlanOfRotation {
-		return core.Errorf(core.CodePlanRefused, "plan %s is for a rotation: run radial resource rotate-password %s", p.Name, p.Target)
-	}
-	if p.row.Sealed[secretRequest] == nil {
-		return core.Errorf(core.CodePlanRefused, "the request of plan %s is not stored, as when it has a kubeConfig: "+
-			"send it again, for a template with --plan %[1]s", p.Name)
+	if err := cmp.Or(p.checkUsable(), p.checkRequest()); err != nil {
+		return err
 	}
 	var request Request
 	if _, err := s.unseal(p, secretRequest, &request); err != nil {

@@ -125,9 +125,27 @@ func (s *Service) addEntry(
 		if !st.Allows(auth.Operate) || !mayWrite {
 			e.CannotUndelete = "it needs the role Operator in resource group " + r.Group.ID.Name()
 		}
+		if e.CannotPurge, err = s.whyNotPurge(ctx, st, r); err != nil {
+			return err
+		}
 	}
 	list.Value, list.Bytes = append(list.Value, e), list.Bytes+e.Bytes
 	return nil
+}
+
+// whyNotPurge says who may purge the data of a record, or returns "" if the caller may.
+func (s *Service) whyNotPurge(ctx context.Context, st permission.Rights, r *record.Record) (string, error) {
+	err := s.checkApproval(ctx, st, r)
+	if core.IsCode(err, core.CodeForbidden) {
+		return core.AsError(err).Message, nil
+	}
+	if err != nil {
+		return "", err
+	}
+	if !st.Allows(auth.Operate) {
+		return "it needs the role Operator in resource group " + r.Group.ID.Name(), nil
+	}
+	return "", nil
 }
 
 // noteWaiting says of an entry on its last day whether it waits for a Recipe, or for the answer of a cluster.
