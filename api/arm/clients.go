@@ -17,8 +17,10 @@ type ClientList struct {
 type ResourceClients struct {
 	ResourceOutline
 	// Outline is as in a [TopologyNode].
-	Outline bool     `json:"outline,omitempty"`
-	Clients []Client `json:"clients,omitempty"`
+	Outline bool `json:"outline,omitempty"`
+	// Backups is set for an outline, as in a [TopologyNode].
+	Backups *BackupStatus `json:"backups,omitempty"`
+	Clients []Client      `json:"clients,omitempty"`
 }
 
 // ResourceOutline has the names, the team and the health of a resource or a workload. The fields are as in a [TopologyNode].

@@ -45,7 +45,8 @@ type TopologyNode struct {
 	// Team is the name of the approved team that a resource, a workload or an application belongs to.
 	Team string `json:"team,omitempty"`
 	// Outline is true for a resource that the caller may not read, but sees through the role GraphReader or through a connection that
-	// its owner has allowed. Such a node has only names, a team, edges and the overall health, which is also in Health.
+	// its owner has allowed. Such a node has only names, a team, edges and the overall health, which is also in Health. For a
+	// GraphReader, it also has the times of its backups, and the reason of their problem.
 	Outline bool `json:"outline,omitempty"`
 	// OverallHealth is the health to show: HealthReady, HealthUnknown, HealthProgressing, HealthDegraded or HealthFailed.
 	// It covers the nodes that this one uses or contains, as far as the caller may see them. OverallReason explains any
@@ -82,6 +83,8 @@ type ContainerImage struct {
 	Container string `json:"container"`
 	// Image is the one in the pod template.
 	Image string `json:"image"`
+	// Default is true for the container that the annotation kubectl.kubernetes.io/default-container names.
+	Default bool `json:"default,omitempty"`
 	// Earlier lists the other images that pods still have, while a rollout is under way, held or stuck.
 	Earlier []string `json:"earlier,omitempty"`
 }

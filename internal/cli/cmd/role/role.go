@@ -25,7 +25,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Long: `A role assignment grants a role to a user, group or ServiceAccount. It applies to a scope and
 everything below it: the installation, a resource group (-g) or a single resource.
 
-  GraphReader  can see the names, teams, edges and health of the whole installation, and nothing else
+  GraphReader  can see the names, teams, edges, health and times of backups of the whole installation
   Reader       can view resources, operations and graphs
   Approver     a Reader who can approve and reject plans
   Operator     a Reader who can undelete, purge, check, repair, rotate and rerun existing resources

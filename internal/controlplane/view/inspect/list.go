@@ -27,8 +27,6 @@ const (
 	maxObjects, maxPods = 500, 500
 	// parallelReads limits the concurrent requests of one list, and maxSkipped its entries in Skipped.
 	parallelReads, maxSkipped = 8, 10
-	// defaultContainerAnnotation names the container whose log kubectl shows.
-	defaultContainerAnnotation = "kubectl.kubernetes.io/default-container"
 )
 
 // List returns the objects of an application or a resource, each followed by its pods. Like the topology, it shows their
@@ -147,7 +145,7 @@ func describePod(live *unstructured.Unstructured, owner string) *arm.Pod {
 		if j := slices.IndexFunc(statuses, func(s corev1.ContainerStatus) bool { return s.Name == c.Name }); j >= 0 {
 			container.State, container.Restarts = stateOf(statuses[j].State), int(statuses[j].RestartCount)
 		}
-		if i == len(pod.Spec.InitContainers) || c.Name == pod.Annotations[defaultContainerAnnotation] {
+		if i == len(pod.Spec.InitContainers) || c.Name == pod.Annotations[workload.AnnotationDefaultContainer] {
 			p.DefaultContainer = c.Name
 		}
 		p.Containers = append(p.Containers, container)

@@ -48,7 +48,7 @@ func rightsOf(ctx context.Context) (rights, error) {
 // viewOf returns the form in which the caller sees a node, or nil if it may not see it or n is nil.
 func (r rights) viewOf(n *node) *view {
 	v := r.readableView(n)
-	if v == nil && r.seesOutline(n) {
+	if v == nil && (r.seesOutline(n) || r.seesFailure(n)) {
 		return r.outlineView(n)
 	}
 	return v
@@ -75,7 +75,7 @@ func (r rights) subjectOf(n *node) *subject {
 	if v := r.readableView(n); v != nil {
 		return v.subject
 	}
-	if r.seesOutline(n) {
+	if r.seesOutline(n) || r.seesFailure(n) {
 		return n.outlineSubject()
 	}
 	return nil

@@ -281,7 +281,7 @@ func (b builder) objectState(id core.ID, c claim) liveState {
 }
 
 // unregistered builds the node of a Recipe or an annotated workload that has no resource. No role below the plane
-// covers such an object, so the node has no other views. The team of its namespace sees the full one.
+// reads such an object, so the node has no other views. The team of its namespace sees the full one.
 func (b builder) unregistered(id core.ID) *node {
 	s, ok := watchKeyOf(id)
 	if !ok || !s.isOwners() {

@@ -135,8 +135,11 @@ func (s *clientSearch) answer(selects func(core.ID) bool) arm.ClientList {
 			list.Skipped = append(list.Skipped, fmt.Sprintf("the resources of that name after the first %d", maxNamesakes))
 			break
 		}
-		isOutline := s.tracker != nil && s.tracker.subjects[n.key].own.outline
-		list.Value = append(list.Value, arm.ResourceClients{ResourceOutline: s.outlineOf(n), Outline: isOutline, Clients: s.clientsOf(n)})
+		found := arm.ResourceClients{ResourceOutline: s.outlineOf(n), Clients: s.clientsOf(n)}
+		if s.tracker != nil && s.tracker.subjects[n.key].own.outline {
+			found.Outline, found.Backups = true, s.rights.outlineBackups(n)
+		}
+		list.Value = append(list.Value, found)
 	}
 
 	if s.incomplete > 0 && len(list.Value) > 0 {

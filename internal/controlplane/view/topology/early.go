@@ -245,7 +245,7 @@ func aroundApplication(nodes []sight, application core.ID) []sight {
 // applicationKey returns the key of the application that the viewer sees a node in, or "".
 func (s sight) applicationKey() string {
 	if s.view.subject.own.outline {
-		return strings.ToLower(s.node.record.application.Value())
+		return s.node.full.subject.memberOf.Value().application
 	}
 	return s.view.subject.memberOf.Value().application
 }

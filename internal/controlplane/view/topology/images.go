@@ -18,15 +18,21 @@ import (
 const maxImages = 8
 
 // container is a container of a pod or of a pod template.
-type container struct{ name, image string }
+type container struct {
+	name, image string
+	// isDefault is true for the one that kubectl selects by its annotation.
+	isDefault bool
+}
 
 // containersAt returns the first containers of the pod or the pod template at a path, without the init containers.
 func containersAt(u *unstructured.Unstructured, path ...string) (containers []container) {
 	value, _, _ := unstructured.NestedFieldNoCopy(u.Object, append(slices.Clip(path), "spec", "containers")...)
 	list, _ := value.([]any)
+	preferred := text(u, append(slices.Clip(path), "metadata", "annotations", workload.AnnotationDefaultContainer)...)
 	for _, item := range list[:min(len(list), maxImages)] {
 		fields, _ := item.(map[string]any)
-		containers = append(containers, container{core.StringAt(fields, "name"), v1alpha1.Clean(core.StringAt(fields, "image"))})
+		name := core.StringAt(fields, "name")
+		containers = append(containers, container{name, v1alpha1.Clean(core.StringAt(fields, "image")), name == preferred})
 	}
 	return containers
 }
@@ -35,7 +41,7 @@ func containersAt(u *unstructured.Unstructured, path ...string) (containers []co
 // their images by those of a mirror. pods is nil for a kind without any.
 func imagesOf(key string, o *object, pods *watch) (images []arm.ContainerImage) {
 	for _, c := range o.containers {
-		image := arm.ContainerImage{Container: c.name, Image: c.image}
+		image := arm.ContainerImage{Container: c.name, Image: c.image, Default: c.isDefault}
 		if o.rollingOut && pods != nil {
 			image.Earlier = otherImages(c, pods, pods.pods[key])
 		}
@@ -44,10 +50,14 @@ func imagesOf(key string, o *object, pods *watch) (images []arm.ContainerImage) 
 	return images
 }
 
-// mainImageOf returns the image of the container with a node's name, or else of its first one. It is nil if the node has none.
+// mainImageOf returns the image of a node's default container, or else of the one with its name, or else of its first one. It is nil if the
+// node has none.
 func mainImageOf(n arm.TopologyNode) *arm.ContainerImage {
 	if len(n.Images) == 0 {
 		return nil
+	}
+	if i := slices.IndexFunc(n.Images, func(i arm.ContainerImage) bool { return i.Default }); i >= 0 {
+		return &n.Images[i]
 	}
 	return &n.Images[max(slices.IndexFunc(n.Images, func(i arm.ContainerImage) bool { return i.Container == n.Name }), 0)]
 }

@@ -2,6 +2,9 @@ package topology
 
 // An outline is a resource as those see it who may not read it: its names, its team, its edges and its health, without the reason. The role
 // GraphReader shows the outlines of all resources. Both ends of a connection that its owner has allowed see each other's.
+//
+// A GraphReader also sees when a database was backed up, and the outline of a failed Recipe or workload that has no resource, because its
+// application would otherwise fail without a cause.
 
 import (
 	"slices"
@@ -11,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -67,6 +71,16 @@ func (r rights) seesOutline(n *node) bool {
 	return n != nil && n.record != nil && (r.graph || slices.ContainsFunc(n.peers, r.mayRead))
 }
 
+// seesFailure reports whether the caller may see the outline of a node without a resource, which may be nil.
+func (r rights) seesFailure(n *node) bool {
+	if n == nil || !r.graph {
+		return false
+	}
+	isMember := n.unregistered != nil || n.reader != nil
+	hasFailed := n.overall.Value == arm.HealthFailed || n.overall.Value == arm.HealthDegraded
+	return isMember && hasFailed
+}
+
 // outlineSubject returns an outline for the rules of health. Its health is the one that the readers of the plane see, because the viewer
 // does not see what that follows from. It counts for no application.
 func (n *node) outlineSubject() *subject {
@@ -88,13 +102,35 @@ func (r rights) outlineView(n *node) *view {
 		return v
 	}
 
-	o := n.outline(n.overall)
+	d := n.describe(rights{plane: true})
 	v.head, v.tail = encode(arm.TopologyNode{
-		ID: o.ID, Name: o.Name, Type: o.Type, Layer: n.record.layer, Team: o.Team, Application: o.Application, Environment: o.Environment,
-		Group: n.record.id.Group(), Cluster: o.Cluster, Namespace: o.Namespace, Owner: o.Owner,
-		Health: o.Health, Outline: true, Edges: v.outlineEdges,
+		ID: d.ID, Name: d.Name, Type: d.Type, Layer: d.Layer, Team: d.Team, Application: d.Application, Environment: d.Environment,
+		Group: d.Group, Cluster: d.Cluster, Namespace: d.Namespace, Owner: d.Owner,
+		Health: n.overall.Value, Outline: true, Edges: v.outlineEdges, Backups: r.outlineBackups(n),
 	})
 	return v
+}
+
+// outlineBackups returns what the outline of a node says about its backups, or nil. The message of a problem may quote a team's log.
+func (r rights) outlineBackups(n *node) *arm.BackupStatus {
+	if !r.graph || n.record == nil {
+		return nil
+	}
+	full := n.record.backups
+	if full == nil && product.OfType(n.record.id.Type()).Title != "" {
+		return &arm.BackupStatus{} // That a database has no backups is an answer too.
+	}
+	if full == nil {
+		return nil
+	}
+
+	status := &arm.BackupStatus{Scheduled: full.Scheduled, LastBackup: full.LastBackup, LastProof: full.LastProof, HasEarlier: full.HasEarlier}
+	if full.HasProblem() {
+		status.Problem = arm.BackupProblem{
+			Reason: full.Problem.Reason, Message: "its backups have the problem " + full.Problem.Reason, NextStep: "ask its team, which can see why",
+		}
+	}
+	return status
 }
 
 // outline returns the names and the team of a resource or a reader, with a health.

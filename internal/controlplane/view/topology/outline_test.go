@@ -1,8 +1,10 @@
 package topology
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 	"unique"
 
 	"github.com/radial-project/radial/api/arm"
@@ -36,5 +38,37 @@ func TestClientOfAnOutlineHasTheHealthThatAdministratorsSee(t *testing.T) {
 		if got := seen.healthOf("db"); got != (Health{Value: c.overall}) {
 			t.Errorf("%s: it is %v, want %s without a reason", name, got, c.overall)
 		}
+	}
+}
+
+func TestGraphReaderSeesAFailedRecipeWithoutAResourceButNotItsMessage(t *testing.T) {
+	nobody := func(core.ID) bool { return false }
+	outsider := rights{mayRead: nobody, hasNamespace: func(core.Namespace) bool { return false }}
+	onCall := outsider
+	onCall.graph = true
+
+	id := core.KubernetesID(core.LocalCluster, "shop", "radapp.io", "Recipe", "db")
+	n := &node{key: id.Key(), unregistered: &registration{id: id}, overall: Health{arm.HealthFailed, "hunter2 is invalid"}}
+	n.full = n.newView(arm.TopologyNode{ID: id.String(), Name: "db", Owner: "Recipe/db"}, failed("hunter2 is invalid"), "")
+
+	if v := onCall.viewOf(n); v == nil || !strings.Contains(string(v.head), "Recipe/db") || strings.Contains(string(v.head), "hunter2") {
+		t.Errorf("a GraphReader got %+v, want the name of the Recipe without its message", v)
+	}
+	if v := outsider.viewOf(n); v != nil {
+		t.Errorf("another team got %s, want nothing", v.head)
+	}
+}
+
+func TestOnlyAGraphReaderSeesTheBackupsOfAnOutline(t *testing.T) {
+	last := time.Date(2027, 1, 2, 3, 0, 0, 0, time.UTC)
+	problem := arm.BackupProblem{Reason: "BackupFailed", Message: "hunter2 is wrong", NextStep: "read hunter2"}
+	db := &node{record: &record{backups: &arm.BackupStatus{Scheduled: true, LastBackup: last, Problem: problem}}}
+
+	got := rights{graph: true}.outlineBackups(db)
+	if !got.LastBackup.Equal(last) || got.Problem.Reason != problem.Reason || strings.Contains(fmt.Sprint(got), "hunter2") {
+		t.Errorf("a GraphReader got %+v, want the time and the reason without the messages", got)
+	}
+	if got := (rights{}).outlineBackups(db); got != nil {
+		t.Errorf("the other end of a connection got %+v, want nothing", got)
 	}
 }

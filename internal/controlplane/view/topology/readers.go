@@ -2,7 +2,8 @@ package topology
 
 // A reader is a workload without annotations that refers to the Secret of a Recipe. It is a member of the Recipe's application, and a
 // client of the Recipes whose keys it reads. It has a node but no resource, so nothing is stored, held or changed for it. Like a workload
-// that is not registered, it is seen only by the readers of the plane and by the team of its namespace.
+// that is not registered, it is seen only by the readers of the plane and by the team of its namespace. A GraphReader
+// sees its outline while it fails.
 
 import (
 	"cmp"
