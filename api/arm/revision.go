@@ -5,29 +5,30 @@ import "time"
 // RevisionsPath is the path of the [RevisionList] of the application or the resource in the query parameter id.
 const RevisionsPath = "/planes/radius/local/providers/System.Resources/revisions"
 
-// RevisionList has the latest revisions of some adopted Deployments. The server reads them from the ReplicaSets, and stores nothing.
+// RevisionList has the latest revisions of some adopted Deployments, StatefulSets and DaemonSets. The server reads them from the
+// cluster, and stores nothing.
 type RevisionList struct {
-	// Revisions has those of each Deployment in descending order. It lacks the oldest one, which cannot be compared with another.
+	// Revisions has those of each workload in descending order. It lacks the oldest one, which cannot be compared with another.
 	Revisions []Revision `json:"revisions"`
 	// Skipped says what the list lacks, and why.
 	Skipped []string `json:"skipped,omitempty"`
 }
 
-// Revision says how a pod template of a Deployment differs from the one before it. It does not say whether its rollout has succeeded.
+// Revision says how a pod template of a workload differs from the one before it. It does not say whether its rollout has succeeded.
 type Revision struct {
-	// Resource is the id of the Deployment's resource, and Owner names the Deployment as in [Operation.Owner].
+	// Resource is the id of the workload's resource, and Owner names the workload as in [Operation.Owner].
 	Resource string `json:"resource"`
 	Owner    string `json:"owner"`
 	// Number is the one that kubectl rollout history shows. Previous is that of the nearest earlier revision that the cluster still has.
 	Number   int `json:"number"`
 	Previous int `json:"previous"`
-	// Restores is set for a rollback, to the latest earlier revision with the same template. Kubernetes does not record the time of a
-	// rollback, so Created is then zero.
+	// Created is zero for a rollback, whose time Kubernetes does not record. For that of a Deployment, Restores is the latest earlier
+	// revision with the same template.
 	Restores int       `json:"restores,omitempty"`
 	Created  time.Time `json:"created,omitzero"`
 
 	Images []ImageChange `json:"images,omitempty"`
-	// Variables are the first ones that differ, if the caller may inspect the Deployment. OmittedVariables counts the others.
+	// Variables are the first ones that differ, if the caller may inspect the workload. OmittedVariables counts the others.
 	Variables        []VariableChange `json:"variables,omitempty"`
 	OmittedVariables int              `json:"omittedVariables,omitempty"`
 	// Fields names the other fields of the pod or of its containers that differ, such as "args" or "annotations".

@@ -76,6 +76,10 @@ rules:
   - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [list, watch]
+  # Required to show the releases of StatefulSets and DaemonSets.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
   # Required to show the logs of pods in the dashboard. The chart value podLogs.enabled=false removes this rule.
   - apiGroups: [""]
     resources: [pods/log]

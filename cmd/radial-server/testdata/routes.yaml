@@ -114,7 +114,7 @@
     podlog: >-
       Returns at most 1 MiB of the log of the pod `object=ID` of `resource=ID`. Options: `container`, `previous=true`, `after`, and `tail`
       (500 by default, at most 5,000).
-    revisions: Lists what the latest revisions of the adopted Deployments of `id=ID` have changed.
+    revisions: Lists what the latest revisions of the adopted workloads of `id=ID` have changed.
     permissions: Names the caller, and the role that it lacks to read, write, delete or govern `id=ID`.
     batch: "[Reads up to 1,000 resources](api.md#reading-in-batches)."
     receipts/{key}: Says whether a write has arrived, [after a lost response](api.md#after-a-lost-response).

@@ -11,7 +11,7 @@
 //
 // # Design
 //
-// Revisions are compared on request, from the ReplicaSets, because a stored copy would need values or their hashes, and a write for each
-// release. An operation on an adopted workload does not wait for the rollout, because a crash would then fail it, and the controller
-// would repeat it.
+// Revisions are compared on request, from those that Kubernetes keeps, because a stored copy would need values or their hashes, and a write
+// for each release. An operation on an adopted workload does not wait for the rollout, because a crash would then fail it, and the
+// controller would repeat it.
 package inspect

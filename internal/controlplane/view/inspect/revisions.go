@@ -1,6 +1,6 @@
 package inspect
 
-// This file reads the revisions of Deployments from their ReplicaSets.
+// This file reads the revisions of workloads: those of a Deployment from its ReplicaSets, and the others from ControllerRevisions.
 
 import (
 	"cmp"
@@ -9,9 +9,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/arm"
@@ -24,20 +27,25 @@ import (
 )
 
 const (
-	// maxDeployments limits the Deployments of one request. maxReplicaSets and maxRevisions apply to each of them.
-	maxDeployments = 100
-	maxReplicaSets = 200
-	maxRevisions   = 20
+	// maxWorkloads limits the workloads of one request. maxStored and maxRevisions apply to each of them.
+	maxWorkloads = 100
+	maxStored    = 200
+	maxRevisions = 20
 
 	// Kubernetes gives a ReplicaSet its latest revision and, after a rollback to it, its earlier ones in ascending order.
 	annotationRevision = "deployment.kubernetes.io/revision"
 	annotationEarlier  = "deployment.kubernetes.io/revision-history"
 )
 
-var replicaSetKind = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
+// storedTemplate is one revision of a workload. A rollback has no time, and restores is then the earlier number, if that is recorded.
+type storedTemplate struct {
+	number, restores int
+	created          time.Time
+	template         *corev1.PodTemplateSpec
+}
 
-// Revisions returns the latest revisions of an adopted Deployment, or of those in an application. Every reader of a resource sees their
-// images. The names of variables are a part of the Deployment's settings, so only those see them who may read its YAML.
+// Revisions returns the latest revisions of an adopted workload, or of those in an application. Every reader of a resource sees their
+// images. The names of variables are a part of the workload's settings, so only those see them who may read its YAML.
 func (s *Service) Revisions(ctx context.Context, id core.ID) (arm.RevisionList, error) {
 	list := arm.RevisionList{Revisions: []arm.Revision{}}
 	all, err := s.objectsWithReaders(ctx, id)
@@ -45,10 +53,10 @@ func (s *Service) Revisions(ctx context.Context, id core.ID) (arm.RevisionList, 
 		return list, err
 	}
 	all = slices.DeleteFunc(all, func(b topology.OwnedObject) bool {
-		return !b.IsOwner() || workload.KindOf(b.Kind.Group, b.Kind.Kind) != workload.Deployment
+		return !b.IsOwner() || !workload.HasRevisions(b.Kind.Kind)
 	})
-	if len(all) > maxDeployments {
-		all, list.Skipped = all[:maxDeployments], []string{fmt.Sprintf("the revisions of all Deployments after the first %d", maxDeployments)}
+	if len(all) > maxWorkloads {
+		all, list.Skipped = all[:maxWorkloads], []string{fmt.Sprintf("the revisions of all workloads after the first %d", maxWorkloads)}
 	}
 
 	found, failures := make([][]arm.Revision, len(all)), make([]error, len(all))
@@ -67,7 +75,7 @@ func (s *Service) Revisions(ctx context.Context, id core.ID) (arm.RevisionList, 
 		list.Revisions = append(list.Revisions, found[i]...)
 		if failures[i] != nil && len(list.Skipped) < maxSkipped {
 			list.Skipped = append(list.Skipped,
-				fmt.Sprintf("the revisions of Deployment %s/%s: %s", b.Namespace, b.Object.Name(), core.AsError(failures[i]).Message))
+				fmt.Sprintf("the revisions of %s %s/%s: %s", b.Kind.Kind, b.Namespace, b.Object.Name(), core.AsError(failures[i]).Message))
 		}
 	}
 	return list, nil
@@ -83,27 +91,25 @@ func (s *Service) readRevisions(ctx context.Context, b topology.OwnedObject) ([]
 		return nil, err
 	}
 
-	options := metav1.ListOptions{LabelSelector: ownership.Selector(live), Limit: maxReplicaSets + 1}
-	listed, err := cluster.InspectAll(ctx, replicaSetKind, b.Namespace, options)
+	kind, read := "ControllerRevision", fromControllerRevisions
+	if b.Kind.Kind == workload.Deployment.Name {
+		kind, read = "ReplicaSet", fromReplicaSets
+	}
+	options := metav1.ListOptions{LabelSelector: ownership.Selector(live), Limit: maxStored + 1}
+	listed, err := cluster.InspectAll(ctx, schema.GroupKind{Group: "apps", Kind: kind}, b.Namespace, options)
 	if err != nil {
 		return nil, err
 	}
-	if len(listed) > maxReplicaSets { // The page is ordered by name, so it may lack any revision.
-		return nil, core.Errorf(core.CodeTooLarge, "it has more than %d ReplicaSets: lower its revisionHistoryLimit", maxReplicaSets)
+	if len(listed) > maxStored { // The page is ordered by name, so it may lack any revision.
+		return nil, core.Errorf(core.CodeTooLarge, "it has more than %d %ss: lower its revisionHistoryLimit", maxStored, kind)
 	}
-
-	var sets []*appsv1.ReplicaSet
-	for i := range listed {
-		if metav1.IsControlledBy(&listed[i], live) {
-			sets = append(sets, decode[appsv1.ReplicaSet](&listed[i]))
-		}
-	}
+	listed = slices.DeleteFunc(listed, func(u unstructured.Unstructured) bool { return !metav1.IsControlledBy(&u, live) })
 
 	mayInspect := cluster.CheckRead(ctx, s.guardFor(ctx, b), b.Kind, b.Namespace, live.GetName()) == nil
-	revisions := revisionsOf(live.GetName(), sets)
+	revisions := revisionsOf(live.GetName(), read(listed))
 	for i := range revisions {
 		r := &revisions[i]
-		r.Resource, r.Owner = b.Resource.String(), "Deployment "+b.Namespace+"/"+live.GetName()
+		r.Resource, r.Owner = b.Resource.String(), b.Kind.Kind+" "+b.Namespace+"/"+live.GetName()
 		if !mayInspect {
 			r.OmittedVariables += len(r.Variables)
 			r.Variables = nil
@@ -112,34 +118,59 @@ func (s *Service) readRevisions(ctx context.Context, b topology.OwnedObject) ([]
 	return revisions, nil
 }
 
-// revisionsOf compares each of the latest revisions of a Deployment with the one before it, in descending order.
-func revisionsOf(deployment string, sets []*appsv1.ReplicaSet) (revisions []arm.Revision) {
-	// use is one revision of a ReplicaSet. restores is its previous one, or 0 for its first.
-	type use struct {
-		number, restores int
-		set              *appsv1.ReplicaSet
-	}
-	var uses []use
-	for _, set := range sets {
-		restores := 0
-		for _, number := range numbersOf(set) {
-			uses = append(uses, use{number, restores, set})
-			restores = number
-		}
-	}
-	slices.SortFunc(uses, func(a, b use) int { return cmp.Compare(b.number, a.number) })
-
-	for i := 0; i < min(len(uses)-1, maxRevisions); i++ {
-		after, before := uses[i], uses[i+1]
-		r := compareTemplates(deployment, &before.set.Spec.Template, &after.set.Spec.Template)
+// revisionsOf compares each of the latest revisions of a workload with the one before it, in descending order.
+func revisionsOf(name string, all []storedTemplate) (revisions []arm.Revision) {
+	slices.SortFunc(all, func(a, b storedTemplate) int { return cmp.Compare(b.number, a.number) })
+	for i := range min(len(all)-1, maxRevisions) {
+		after, before := all[i], all[i+1]
+		r := compareTemplates(name, before.template, after.template)
 		r.Number, r.Previous = after.number, before.number
-		r.Restores = after.restores
-		if after.restores == 0 {
-			r.Created = after.set.CreationTimestamp.UTC()
-		}
+		r.Restores, r.Created = after.restores, after.created
 		revisions = append(revisions, r)
 	}
 	return revisions
+}
+
+func fromReplicaSets(objects []unstructured.Unstructured) (all []storedTemplate) {
+	for i := range objects {
+		set := decode[appsv1.ReplicaSet](&objects[i])
+		next := storedTemplate{created: set.CreationTimestamp.UTC(), template: &set.Spec.Template}
+		for _, number := range numbersOf(set) {
+			next.number = number
+			all = append(all, next)
+			next.restores, next.created = number, time.Time{}
+		}
+	}
+	return all
+}
+
+// controllerRevision is one of a StatefulSet or a DaemonSet, whose data is a patch with the pod template.
+type controllerRevision struct {
+	Revision int `json:"revision"`
+	Data     struct {
+		Spec struct {
+			Template corev1.PodTemplateSpec `json:"template"`
+		} `json:"spec"`
+	} `json:"data"`
+}
+
+// fromControllerRevisions recognizes a rollback by its age, because Kubernetes only gives the earlier object the next number.
+func fromControllerRevisions(objects []unstructured.Unstructured) (all []storedTemplate) {
+	for i := range objects {
+		r := decode[controllerRevision](&objects[i])
+		all = append(all, storedTemplate{number: r.Revision, created: objects[i].GetCreationTimestamp().UTC(), template: &r.Data.Spec.Template})
+	}
+	slices.SortFunc(all, func(a, b storedTemplate) int { return cmp.Compare(a.number, b.number) })
+
+	var newest time.Time
+	for i := range all {
+		if all[i].created.Before(newest) {
+			all[i].created = time.Time{}
+		} else {
+			newest = all[i].created
+		}
+	}
+	return all
 }
 
 // numbersOf returns the latest revisions that a ReplicaSet has had, in ascending order.

@@ -7,18 +7,18 @@ import (
 	"strings"
 	"testing"
 
-	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/testenv/workloadtest"
 )
 
 // replicaSet returns one with its revisions, of which the last is its current one, and the fields of its template.
-func replicaSet(t *testing.T, template string, revisions ...string) *appsv1.ReplicaSet {
+func replicaSet(t *testing.T, template string, revisions ...string) unstructured.Unstructured {
 	last := len(revisions) - 1
-	return decode[appsv1.ReplicaSet](workloadtest.Objects(t, fmt.Sprintf(`{apiVersion: apps/v1, kind: ReplicaSet, spec: {template: {%s}},
+	return *workloadtest.Objects(t, fmt.Sprintf(`{apiVersion: apps/v1, kind: ReplicaSet, spec: {template: {%s}},
 		metadata: {name: web, creationTimestamp: "2027-01-02T03:04:05Z", annotations: {%s: %q, %s: %q}}}`,
-		template, annotationRevision, revisions[last], annotationEarlier, strings.Join(revisions[:last], ",")))[0])
+		template, annotationRevision, revisions[last], annotationEarlier, strings.Join(revisions[:last], ",")))[0]
 }
 
 func TestRevisionNamesWhatDiffersWithoutItsValues(t *testing.T) {
@@ -57,7 +57,7 @@ func TestRevisionNamesWhatDiffersWithoutItsValues(t *testing.T) {
 			main("args: [a]"), "metadata: {annotations: {kubectl.kubernetes.io/restartedAt: now}}, " + main("args: [a]"), "[] [] [restart time]",
 		},
 	} {
-		r := revisionsOf("web", []*appsv1.ReplicaSet{replicaSet(t, c.after, "2"), replicaSet(t, c.before, "1")})[0]
+		r := revisionsOf("web", fromReplicaSets([]unstructured.Unstructured{replicaSet(t, c.after, "2"), replicaSet(t, c.before, "1")}))[0]
 		if got := fmt.Sprint(r.Images, r.Variables, r.Fields); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
@@ -70,14 +70,32 @@ func TestRevisionNamesWhatDiffersWithoutItsValues(t *testing.T) {
 func TestRevisionsFollowRollbacksAndDeletedReplicaSets(t *testing.T) {
 	image := func(tag string) string { return "spec: {containers: [{name: main, image: '" + tag + "'}]}" }
 	var got []string
-	for _, r := range revisionsOf("web", []*appsv1.ReplicaSet{
+	for _, r := range revisionsOf("web", fromReplicaSets([]unstructured.Unstructured{
 		replicaSet(t, image("a"), "1", "4", "10"), replicaSet(t, image("b"), "3"), replicaSet(t, image("c"), "9"), replicaSet(t, image("d"), "x"),
-	}) {
+	})) {
 		got = append(got, fmt.Sprint(r.Previous, " ", r.Number, " ", r.Images, " ", r.Restores, " ", r.Created.Year()))
 	}
 
 	want := []string{"9 10 [{main c a}] 4 1", "4 9 [{main a c}] 0 2027", "3 4 [{main b a}] 1 1", "1 3 [{main a b}] 0 2027"}
 	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestRollbackOfAStatefulSetHasNoTime(t *testing.T) {
+	revision := func(number, day int, mode string) unstructured.Unstructured {
+		return *workloadtest.Objects(t, fmt.Sprintf(`{apiVersion: apps/v1, kind: ControllerRevision, revision: %d,
+			metadata: {name: db, creationTimestamp: "2027-01-0%dT00:00:00Z"},
+			data: {spec: {template: {$patch: replace, spec: {containers: [{name: db, env: [{name: %s}]}]}}}}}`, number, day, mode))[0]
+	}
+	var got []string
+	for _, r := range revisionsOf("db", fromControllerRevisions([]unstructured.Unstructured{
+		revision(4, 1, "A"), revision(2, 2, "B"), revision(3, 3, "C"),
+	})) {
+		got = append(got, fmt.Sprint(r.Number, " ", r.Variables, " ", r.Created.Year()))
+	}
+
+	if want := []string{"4 [{A added} {C removed}] 1", "3 [{C added} {B removed}] 2027"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -27,8 +27,8 @@ var meaningfulAnnotations = map[string]string{
 	"kubectl.kubernetes.io/restartedAt": "restart time",
 }
 
-// compareTemplates returns a revision of a Deployment with the differences between two of its templates.
-func compareTemplates(deployment string, before, after *corev1.PodTemplateSpec) (r arm.Revision) {
+// compareTemplates returns a revision of a workload with the differences between two of its templates.
+func compareTemplates(workload string, before, after *corev1.PodTemplateSpec) (r arm.Revision) {
 	r.Fields = differingKeys(podFields(before), podFields(after))
 
 	old, current := containersOf(before), containersOf(after)
@@ -40,7 +40,7 @@ func compareTemplates(deployment string, before, after *corev1.PodTemplateSpec) 
 		if a.Name == b.Name { // The fields of a container that is added or removed are no news.
 			r.Fields = append(r.Fields, differingKeys(containerFields(a), containerFields(b))...)
 		}
-		r.Variables = append(r.Variables, compareVariables(variablesOf(deployment, a), variablesOf(deployment, b))...)
+		r.Variables = append(r.Variables, compareVariables(variablesOf(workload, a), variablesOf(workload, b))...)
 	}
 
 	r.Fields = slices.Compact(slices.Sorted(slices.Values(r.Fields)))
@@ -61,12 +61,12 @@ func containersOf(t *corev1.PodTemplateSpec) map[string]corev1.Container {
 }
 
 // variablesOf returns the definitions of a container's variables by name, and its sources of further ones.
-func variablesOf(deployment string, c corev1.Container) map[string]any {
+func variablesOf(workload string, c corev1.Container) map[string]any {
 	all := map[string]any{}
 	for _, v := range c.Env {
 		all[v.Name] = v
 		// Any new connection data gives this Secret another name, which says nothing about a single variable.
-		if from := v.ValueFrom; from != nil && from.SecretKeyRef != nil && connection.IsSecretName(deployment, from.SecretKeyRef.Name) {
+		if from := v.ValueFrom; from != nil && from.SecretKeyRef != nil && connection.IsSecretName(workload, from.SecretKeyRef.Name) {
 			all[v.Name] = from.SecretKeyRef.Key
 		}
 	}
