@@ -11,8 +11,10 @@ type Table struct {
 	Columns []string
 	// wideColumns is the number of columns, at the end, that only -o wide shows.
 	wideColumns int
-	Rows        [][]string
-	Empty       string
+	// qualified is the column whose equal cells the first wide column tells apart, or "".
+	qualified string
+	Rows      [][]string
+	Empty     string
 	// Footer is printed below the rows.
 	Footer string
 }
@@ -24,6 +26,29 @@ func NewTable(columns ...string) Table { return Table{Columns: columns} }
 func (t Table) WithWide(columns ...string) Table {
 	t.Columns, t.wideColumns = slices.Concat(t.Columns, columns), len(columns)
 	return t
+}
+
+// Qualifying shows the first wide column, such as a group, also without -o wide if it tells apart two rows with the same cell in a column.
+func (t Table) Qualifying(column string) Table {
+	t.qualified = column
+	return t
+}
+
+// needsQualifier reports whether two rows have the same cell in the qualified column, and differ in the first wide one.
+func (t Table) needsQualifier() bool {
+	if t.qualified == "" {
+		return false
+	}
+
+	name, qualifier := slices.Index(t.Columns, t.qualified), len(t.Columns)-t.wideColumns
+	seen := map[string]string{}
+	for _, row := range t.Rows {
+		if other, found := seen[row[name]]; found && other != row[qualifier] {
+			return true
+		}
+		seen[row[name]] = row[qualifier]
+	}
+	return false
 }
 
 // Add appends a row, which has cells for the wide columns too.
@@ -44,7 +69,6 @@ func (t Table) format(wide, colored bool) string {
 	return text
 }
 
-// Layout returns an empty layout for the table's columns.
 // Layout aligns the rows of a table. Its columns only grow, so that rows that are printed later fit below earlier ones.
 type Layout struct {
 	Columns []string
@@ -52,11 +76,15 @@ type Layout struct {
 	colored bool
 }
 
+// Layout returns an empty layout for the table's columns.
 func (t Table) Layout(wide, colored bool) *Layout {
-	columns := t.Columns
-	if !wide {
-		columns = columns[:len(columns)-t.wideColumns]
+	hidden := t.wideColumns
+	if wide {
+		hidden = 0
+	} else if t.needsQualifier() {
+		hidden--
 	}
+	columns := t.Columns[:len(t.Columns)-hidden]
 	return &Layout{Columns: columns, widths: make([]int, len(columns)), colored: colored}
 }
 

@@ -24,6 +24,9 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "env", Aliases: []string{"environment", "environments", "envs"}, Short: "Manage environments",
+		Example: `  radial env list
+  radial env create staging production --from default
+  radial env update production --approval Destructive`,
 	}
 	group := f.PersistentGroupFlag(c, "resource group (default: search all groups, create in \"default\")")
 	c.AddCommand(environmentList(f, group), environmentShow(f, group), environmentCreate(f, group), environmentUpdate(f, group),
@@ -41,11 +44,11 @@ func environmentList(f *cmdutil.Factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := ui.NewTable("ENVIRONMENT", "GROUP", "NAMESPACE", "ALLOWED NAMESPACES", "STATE").WithWide("TYPE", "RECIPES", "PACKS",
-				"DELETION POLICY", "DEFAULT GROUP")
+			t := ui.NewTable("ENVIRONMENT", "NAMESPACE", "ALLOWED NAMESPACES", "STATE").
+				WithWide("GROUP", "TYPE", "RECIPES", "PACKS", "DELETION POLICY", "DEFAULT GROUP").Qualifying("ENVIRONMENT")
 			for _, r := range all {
 				packs, _ := r.Properties["recipePacks"].([]any)
-				t.Add(r.Name, ui.GroupFromID(r.ID), resolve.NamespaceOf(r), strings.Join(envsettings.AllowedNamespaces(r), ","), ui.State(r),
+				t.Add(r.Name, resolve.NamespaceOf(r), strings.Join(envsettings.AllowedNamespaces(r), ","), ui.State(r), ui.GroupFromID(r.ID),
 					r.Type, fmt.Sprint(len(recipeset.Registrations(&r))), fmt.Sprint(len(packs)), core.StringAt(r.Properties, "deletionPolicy"),
 					resolve.DefaultGroup(&r))
 			}

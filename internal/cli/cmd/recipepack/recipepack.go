@@ -43,10 +43,10 @@ func packList(f *cmdutil.Factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := ui.NewTable("RECIPE PACK", "GROUP", "TYPES", "STATE").WithWide("ID")
+			t := ui.NewTable("RECIPE PACK", "TYPES", "STATE").WithWide("GROUP", "ID").Qualifying("RECIPE PACK")
 			for _, r := range all {
 				recipes, _ := r.Properties["recipes"].(map[string]any)
-				t.Add(r.Name, ui.GroupFromID(r.ID), strings.Join(slices.Sorted(maps.Keys(recipes)), ","), ui.State(r), r.ID)
+				t.Add(r.Name, strings.Join(slices.Sorted(maps.Keys(recipes)), ","), ui.State(r), ui.GroupFromID(r.ID), r.ID)
 			}
 			return ui.ShowList(f.Term, all, t, "There are no recipe packs. Create one with radial recipe-pack create NAME.")
 		}),

@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -59,7 +60,7 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 				if len(args) == 0 && strings.EqualFold(r.Type, deploymentType) { // It is only the record of a run.
 					continue
 				}
-				t.Add(r.Name, r.Type, environments[r.ID], ui.State(r),
+				t.Add(r.Name, typeText(r, f.Term.Wide), environments[r.ID], ui.State(r),
 					ui.NameFromID(core.StringAt(r.Properties, "application")), ui.GroupFromID(r.ID), ui.OwnerText(r.Owner))
 			}
 			return ui.ShowList(f.Term, all, t, "No resources found.")
@@ -69,6 +70,14 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 	c.Flags().BoolVar(&retained, "retained", false, "list only resources that were retained, or that have retained objects")
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
+}
+
+// typeText returns the type of a resource. Unless wide is set, an adopted workload has the kind by which its team knows it.
+func typeText(r arm.Resource, wide bool) string {
+	if !wide && r.Owner != nil && workload.KindNamed(r.Owner.Kind) != nil {
+		return r.Owner.Kind
+	}
+	return r.Type
 }
 
 // showRetained prints the resources that outlived their owner, or have objects that their recipe no longer creates.

@@ -41,14 +41,15 @@ func (s *summary) addAddresses(ctx context.Context, api *client.Client, id core.
 
 // edgeTables returns the tables of the workloads' own edges and of those from shared settings.
 func (a addresses) edgeTables() (own, shared ui.Table) {
-	own, shared = ui.NewTable("WORKLOAD", "USES", "GROUP", "FOUND IN"), ui.NewTable("WORKLOAD", "MAY USE", "GROUP", "SHARED SETTINGS")
+	own = ui.NewTable("WORKLOAD", "USES", "FOUND IN").WithWide("GROUP").Qualifying("USES")
+	shared = ui.NewTable("WORKLOAD", "MAY USE", "SHARED SETTINGS").WithWide("GROUP").Qualifying("MAY USE")
 	for _, e := range a.FoundEdges {
 		table := &own
 		if !e.Shared.IsZero() {
 			table = &shared
 		}
 		to, _ := core.ParseID(e.To) // The server has formatted it.
-		table.Add(ui.NameFromID(e.From), to.Name(), to.Group(), e.FoundIn)
+		table.Add(ui.NameFromID(e.From), to.Name(), e.FoundIn, to.Group())
 	}
 	return own, shared
 }

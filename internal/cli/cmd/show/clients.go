@@ -102,6 +102,7 @@ func ofOutline(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter, a
 		Skipped: []string{"its details and the reason for its health, which need the role Reader or membership of its team"},
 	}
 	s.object = diagnose.RepresentedBy(&arm.Resource{Owner: ownerOf(r.ResourceOutline)})
+	s.Backups = r.Backups
 	s.setClients(r, list)
 	return s, nil
 }
@@ -131,8 +132,9 @@ func ownerOf(r arm.ResourceOutline) *arm.Owner {
 	return &arm.Owner{Cluster: r.Cluster, Namespace: r.Namespace, Kind: path.Dir(r.Owner), Name: path.Base(r.Owner)}
 }
 
-// clientFields returns the labels and the values that list the direct, the indirect and the possible clients.
-func (s summary) clientFields() []string {
+// clientFields returns the labels and the values that list the direct, the indirect and the possible clients. Unless wide is set, a
+// long list is cut.
+func (s summary) clientFields(wide bool) []string {
 	var direct, indirect, possible []string
 	for _, c := range s.Clients {
 		switch {
@@ -143,6 +145,12 @@ func (s summary) clientFields() []string {
 		default:
 			direct = append(direct, clientText(c))
 		}
+	}
+
+	if !wide {
+		direct = firstClients(direct)
+		indirect = firstClients(indirect)
+		possible = firstClients(possible)
 	}
 
 	if d := s.Database; d != nil && d.HiddenClients > 0 {
@@ -165,6 +173,16 @@ func (s summary) clientFields() []string {
 	return []string{
 		"Clients", strings.Join(direct, "\n"), "Indirect clients", strings.Join(indirect, "\n"), "Possible clients", strings.Join(possible, "\n"),
 	}
+}
+
+// shownClients limits each list of clients in the text.
+const shownClients = 10
+
+func firstClients(lines []string) []string {
+	if len(lines) <= shownClients+1 {
+		return lines
+	}
+	return append(lines[:shownClients], fmt.Sprintf("and %d more, which -o wide lists", len(lines)-shownClients))
 }
 
 func clientText(c arm.Client) string {

@@ -16,7 +16,7 @@ import (
 // shownRevisions limits the revisions in the text.
 const shownRevisions = 5
 
-// addRevisions adds the latest revisions of an adopted Deployment.
+// addRevisions adds the latest revisions of an adopted workload.
 func (s *summary) addRevisions(ctx context.Context, api *client.Client, id core.ID) {
 	list, err := api.Revisions(ctx, id)
 	if err != nil {
@@ -33,9 +33,11 @@ func (s summary) revisionsText() string {
 
 	t := ui.NewTable("REVISION", "CREATED", "CHANGES")
 	for _, r := range s.Revisions[:min(len(s.Revisions), shownRevisions)] {
-		created := fmt.Sprintf("rollback to %d", r.Restores)
-		if r.Restores == 0 {
-			created = ui.FormatTime(r.Created)
+		created := ui.FormatTime(r.Created)
+		if r.Restores != 0 {
+			created = fmt.Sprintf("rollback to %d", r.Restores)
+		} else if r.Created.IsZero() {
+			created = "rollback"
 		}
 		t.Add(strconv.Itoa(r.Number), created, changesText(r))
 	}

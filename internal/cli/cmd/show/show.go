@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
@@ -48,7 +49,7 @@ type summary struct {
 	// Findings are those of the subject and of its members.
 	Findings []arm.Finding `json:"findings,omitempty"`
 	Database *database     `json:"database,omitempty"`
-	// Databases is set for an application, and Revisions for an adopted Deployment.
+	// Databases is set for an application, and Revisions for an adopted workload.
 	Databases []memberDatabase `json:"databases,omitempty"`
 	Revisions []arm.Revision   `json:"revisions,omitempty"`
 	addresses
@@ -75,7 +76,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Short: "Show the health, members and pods of an application, a workload or a resource",
 		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its team, its
 members and pods, and its direct and indirect clients with their teams. An application also has its
-addresses, its versions and its databases, and a Deployment its latest revisions. For a database, it adds the
+addresses, its versions and its databases, and a workload its latest revisions. For a database, it adds the
 product and its version, the disks, the last backup, verification and rotation, and what a deletion would
 do. It measures the use of a disk by running df in the database's pod, with your own permissions in the
 cluster of --kubeconfig and --kube-context.
@@ -212,7 +213,7 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	if s.Database == nil { // The server would first read all adopted workloads.
 		s.addAddresses(ctx, cp.API, id)
 	}
-	if r.Owner != nil && r.Owner.Kind == "Deployment" {
+	if r.Owner != nil && workload.HasRevisions(r.Owner.Kind) {
 		s.addRevisions(ctx, cp.API, id)
 	}
 	return s, ctx.Err()
@@ -234,12 +235,15 @@ func (s *summary) addFindings(ctx context.Context, api *client.Client, subjects 
 func (s summary) text(wide bool) string {
 	s.HealthReport = ui.DatabaseHealth(s.HealthReport, s.server)
 
+	if !wide {
+		s.Group = ""
+	}
 	fields := append(s.identityFields(),
 		"Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
 		"Group", s.Group, "Team", s.teamText(), "Health", healthText(s.Health, s.Stopped), "Reason", s.Reason,
 	)
 	brief := s.isOverview && !wide
-	fields = slices.Concat(fields, s.overviewFields(), s.contentFields(), s.databaseFields(), s.clientFields())
+	fields = slices.Concat(fields, s.overviewFields(), s.contentFields(), s.databaseFields(), s.clientFields(wide))
 	return ui.Fields(fields...) + diagnose.FindingsText(s.Findings) + diagnose.BackupsText(s.MemberBackups) + s.tablesText(brief) +
 		s.revisionsText() + s.gapsText() + bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
 }
