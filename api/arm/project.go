@@ -129,12 +129,14 @@ type Autoscaling struct {
 
 // ServiceOperation is one entry of /services/{project}/{service}/history.
 type ServiceOperation struct {
-	Operation string     `json:"operation"`
-	Verb      string     `json:"verb"`
-	State     string     `json:"state"`
-	Error     string     `json:"error,omitempty"`
-	Began     time.Time  `json:"began"`
-	Ended     *time.Time `json:"ended,omitempty"`
+	Operation string `json:"operation"`
+	Verb      string `json:"verb"`
+	// Action is apply, pause, resume, restart or delete.
+	Action string     `json:"action,omitempty"`
+	State  string     `json:"state"`
+	Error  string     `json:"error,omitempty"`
+	Began  time.Time  `json:"began"`
+	Ended  *time.Time `json:"ended,omitempty"`
 }
 
 // PendingDeletion is the 202 response to a DELETE of an organization, a project or a service.

@@ -59,6 +59,10 @@ test.describe('with an operator and a provider', () => {
     await expect(page.getByText('PAYMENT_KEY')).toBeVisible();
     await expect(page.getByRole('region', { name: 'Bucket' })).toContainText(`acme-${project}-reports`);
     await expect(page.getByRole('table', { name: 'History' })).toContainText('Applied');
+    for (const action of ['pause', 'resume', 'restart'])
+      await plane.send('POST', `/services/${project}/reports/${action}`);
+    const actions = page.getByRole('table', { name: 'History' }).locator('td:nth-child(2)');
+    await expect(actions).toHaveText(['restart', 'resume', 'pause', 'apply']);
     expect(await page.content()).not.toContain('value-of-the-variable');
     await expectAccessible(page);
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
@@ -239,6 +240,28 @@ func (s *Service) restart(w http.ResponseWriter, r *armhttp.Request) error {
 	return s.updateService(w, r, func(props map[string]any) { props["restarts"] = toInt64(props["restarts"]) + 1 })
 }
 
+// actionOf names the command that has started an operation, by the field that it has changed.
+func actionOf(op core.Operation) string {
+	if op.Verb == core.VerbDelete {
+		return "delete"
+	}
+	if len(op.Request.Changes) != 1 {
+		return "apply"
+	}
+
+	change := op.Request.Changes[0]
+	switch strings.Join(change.Path, ".") {
+	case "properties.restarts":
+		return "restart"
+	case "properties.paused":
+		if change.Before == nil {
+			return "pause"
+		}
+		return "resume"
+	}
+	return "apply"
+}
+
 func (s *Service) updateService(w http.ResponseWriter, r *armhttp.Request, change func(props map[string]any)) error {
 	project, name, id, err := s.authorizeService(r, auth.Write)
 	if err != nil {
@@ -275,7 +298,7 @@ func (s *Service) history(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 	var out []arm.ServiceOperation
 	for _, op := range page.Operations {
-		d := arm.ServiceOperation{Operation: op.ID, Verb: string(op.Verb), State: string(op.State), Began: op.Created.UTC()}
+		d := arm.ServiceOperation{Operation: op.ID, Verb: string(op.Verb), Action: actionOf(op), State: string(op.State), Began: op.Created.UTC()}
 		if op.Error != nil {
 			d.Error = op.Error.Message
 		}

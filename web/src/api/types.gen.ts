@@ -72,6 +72,7 @@ export interface CatalogParameter {
   description?: string;
   required?: boolean;
   registered?: boolean;
+  common?: boolean;
   default?: string;
 }
 
@@ -155,6 +156,7 @@ export interface ClusterObject {
 export interface ContainerImage {
   container: string;
   image: string;
+  default?: boolean;
   earlier?: string[];
 }
 
@@ -209,6 +211,7 @@ export interface DeletedResource {
   exists?: boolean;
   recordLost?: boolean;
   cannotUndelete?: string;
+  cannotPurge?: string;
 }
 
 export interface DeletedVolume {
@@ -544,6 +547,7 @@ export interface Plan {
   changes?: WhatIfChange[];
   unknown?: string[];
   cannotApprove?: string;
+  cannotApply?: string;
 }
 
 export interface PlanComment {
@@ -664,6 +668,7 @@ export interface ResourceClients {
   owner?: string;
   health: string;
   outline?: boolean;
+  backups?: BackupStatus;
   clients?: Client[];
 }
 
@@ -782,6 +787,7 @@ export interface Service {
 export interface ServiceOperation {
   operation: string;
   verb: string;
+  action?: string;
   state: string;
   error?: string;
   began: string;

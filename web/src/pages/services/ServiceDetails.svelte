@@ -101,7 +101,7 @@
       <Table label="History" columns={['Started', 'Operation', 'Result']} {rows}>
         {#snippet children(row)}
           <td><Time value={row.began} /></td>
-          <td>{row.verb}</td>
+          <td>{row.action}</td>
           <!-- An operation hands the change to the cluster, and does not wait for the instances. -->
           <td><Status value={row.state === 'Succeeded' ? 'Applied' : row.state} detail={row.error} /></td>
         {/snippet}
