@@ -79,6 +79,7 @@ test('the form creates a resource, and its manifest requests the same one', asyn
   await expectAccessible(page);
   const stored = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, location.href]));
   expect((await page.content()) + stored).not.toContain(SECRET);
+  await expect(page.getByRole('region', { name: 'Recipe manifest' })).toContainText('writerKey: writerKey');
 
   await create(page);
   await expect(page.getByText(`Created ${name}.`)).toBeVisible();
@@ -113,8 +114,8 @@ test('errors appear at their fields, and an existing resource is not overwritten
 
   await field(page, 'retention').fill('90');
   await field(page, 'owner').fill('UPPER');
-  await create(page);
   await expect(field(page, 'owner')).toHaveAccessibleDescription(/owner: must match/);
+  await page.getByRole('button', { name: 'Create' }).click();
   await expect(field(page, 'owner')).toBeFocused();
 
   await field(page, 'owner').fill('second');

@@ -1,4 +1,4 @@
-import type { Error as ArmError } from './types.gen.ts';
+import type { Error as ArmError, Plan } from './types.gen.ts';
 
 export const PLANE = '/planes/radius/local';
 export const SYSTEM = `${PLANE}/providers/System.Resources`;
@@ -19,6 +19,8 @@ export class ApiError extends Error {
     message: string,
     readonly code = '',
     readonly details: ArmError[] = [],
+    /** The name of the plan whose approval the request lacks, or empty. */
+    readonly plan = '',
   ) {
     super(message);
   }
@@ -124,7 +126,8 @@ async function errorOf(response: Response): Promise<ApiError> {
   const error: Partial<ArmError> | undefined =
     typeof body?.error === 'string' ? { message: body.error, code: body.code, details: body.problems } : body?.error;
   const message = error?.message ?? `The server responded with status ${response.status}.`;
-  return new ApiError(response.status, message, error?.code, error?.details);
+  const plan = error?.additionalInfo?.find(({ type }) => type === 'plan')?.info as Plan | undefined;
+  return new ApiError(response.status, message, error?.code, error?.details, plan?.name);
 }
 
 /** Returns the last segment of an id. */

@@ -1,7 +1,13 @@
-import { isTemporary, retryDelay, SYSTEM, WAIT, type Client } from './client.ts';
+import { isTemporary, nameOf, retryDelay, SYSTEM, WAIT, type Client } from './client.ts';
 import type { Operation, OperationMessage } from './types.gen.ts';
 
 export const OPERATIONS = `${SYSTEM}/locations/global/operationStatuses`;
+
+/** Returns the path of the operation that a request has started, or nothing if the request is complete. */
+export function operationOf(response: Response): string | undefined {
+  const url = response.headers.get('Azure-AsyncOperation');
+  return url ? `${OPERATIONS}/${nameOf(new URL(url).pathname)}` : undefined;
+}
 
 export function hasEnded(operation: Operation): boolean {
   return ['Succeeded', 'Failed', 'Canceled'].includes(operation.status);

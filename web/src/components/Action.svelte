@@ -1,6 +1,6 @@
 <!-- @component A button that changes something. It asks first, and is disabled unless the user's roles allow it. -->
 <script lang="ts">
-  import type { Snippet } from 'svelte';
+  import { flushSync, type Snippet } from 'svelte';
   import { SYSTEM } from '../api/client.ts';
   import { query } from '../api/query.svelte.ts';
   import type { Permissions } from '../api/types.gen.ts';
@@ -20,7 +20,7 @@
     /** Decides whether to ask, for example by validating a form. */
     ready?: () => boolean;
     run: () => Promise<unknown>;
-    /** The consequences, which are shown below the question. */
+    /** The consequences, which are shown below the question. They are read anew each time that it is asked. */
     children?: Snippet;
   }
   let { label, question, id, verb, primary, unavailable, ready, run, children }: Props = $props();
@@ -32,10 +32,11 @@
       target ? api.json(`${SYSTEM}/permissions`, { query: { id: target }, signal }) : { denied: {} },
     () => topology.snapshots,
   );
-  const reason = $derived(permissions.value?.denied[verb ?? ''] ?? permissions.error?.message ?? unavailable);
+  const reason = $derived(unavailable || permissions.value?.denied[verb ?? ''] || permissions.error?.message);
   let dialog: HTMLDialogElement;
   let error: Error | undefined = $state.raw();
   let running = $state(false);
+  let open = $state(false);
   let asked = false;
 
   // An action often removes its own button. The focus then moves to the surrounding region instead of getting lost.
@@ -50,7 +51,9 @@
 
   function ask() {
     [error, asked] = [undefined, true];
-    if (ready?.() ?? true) dialog.showModal();
+    if (ready && !ready()) return;
+    flushSync(() => (open = true)); // The dialog gives the focus to its first control.
+    dialog.showModal();
   }
 
   async function confirm() {
@@ -77,9 +80,9 @@
   </button>
   {#if reason}<small class="muted" id="{uid}-reason">{reason}</small>{/if}
 </span>
-<dialog bind:this={dialog} aria-labelledby="{uid}-question">
+<dialog bind:this={dialog} aria-labelledby="{uid}-question" onclose={() => (open = dialog?.open)}>
   <h2 id="{uid}-question">{question}</h2>
-  {@render children?.()}
+  {#if open}{@render children?.()}{/if}
   {#if error}<Failure {error} />{/if}
   <div class="row end">
     <button type="button" onclick={() => dialog.close()}>Go back</button>

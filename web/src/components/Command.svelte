@@ -3,15 +3,22 @@
   import Copy from './Copy.svelte';
   import Highlighted from './Highlighted.svelte';
 
-  /** `what` tells the buttons of a page apart for a screen reader, as in "Copy the Recipe". */
-  let { text, what, yaml }: { text: string; what?: string; yaml?: boolean } = $props();
+  interface Props {
+    text: string;
+    /** Tells the buttons of a page apart for a screen reader, as in "Copy the Recipe". */
+    what?: string;
+    yaml?: boolean;
+    /** Leaves out the button, for a text that would not work yet. */
+    incomplete?: boolean;
+  }
+  let { text, what, yaml, incomplete }: Props = $props();
 </script>
 
 <div class="snippet">
   <code class="value">
     {#if yaml}<Highlighted yaml={text} />{:else}{text}{/if}
   </code>
-  <Copy {text} {what} />
+  {#if !incomplete}<Copy {text} {what} />{/if}
 </div>
 
 <style>

@@ -1,4 +1,4 @@
-<!-- @component The controls of a field and of the fields below it. With `checked`, it shows their problems. -->
+<!-- @component The controls of a field and of the fields below it. It shows the problems of those that were edited, and with `checked` of all. -->
 <script lang="ts">
   import type { Field } from './field.svelte.ts';
   import FieldInput from './FieldInput.svelte';
@@ -12,14 +12,24 @@
 
   const id = $props.id();
   const title = $derived(clip(label));
-  const problem = $derived((checked && field.problem) || field.rejection);
+  const problem = $derived(checked || field.edited ? field.problem || field.rejection : '');
   const hint = $derived(
-    [field.kind === 'json' && 'JSON', field.sensitive && 'sensitive', describeRules(field.schema, field.sensitive)]
+    [
+      field.kind === 'json' && 'JSON',
+      field.sensitive && 'sensitive',
+      describeRules(field.schema, field.sensitive),
+      field.note,
+    ]
       .filter(Boolean)
       .join(' · '),
   );
+  const fallback = $derived(
+    clip(typeof field.schema.default === 'string' ? field.schema.default : formatJson(field.schema.default)),
+  );
   const control = $derived({
     id,
+    disabled: field.locked && !field.text,
+    placeholder: field.sensitive || field.schema.default === undefined ? undefined : fallback,
     'aria-required': field.required,
     'aria-invalid': Boolean(problem),
     'aria-describedby': `${id}-help`,
@@ -89,7 +99,7 @@
       <input {...control} type="password" autocomplete="new-password" onpaste={pasteLines} bind:value={field.text} />
     {:else if field.kind === 'choice'}
       <select {...control} bind:value={field.text}>
-        <option value="">{field.schema.default === undefined ? 'Not set' : 'Default'}</option>
+        <option value="">{field.schema.default === undefined ? 'Not set' : `Default (${fallback})`}</option>
         {#each field.choices as choice, i (i)}<option value={formatJson(choice)}>{clip(display(choice))}</option>{/each}
       </select>
     {:else if field.kind === 'string' || field.kind === 'json'}

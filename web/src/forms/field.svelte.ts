@@ -31,6 +31,10 @@ export class Field {
   entries: Field[] = $state.raw([]);
   /** The server's objections to the value. */
   rejection = $state('');
+  /** Says where the default comes from, or who has locked the value. */
+  note = '';
+  /** Whether the server refuses any value. A text that was typed before remains editable, so that it can be removed. */
+  locked = false;
   /** Whether an empty text is the empty string, and not a value that is left out. */
   private emptyIsValue = false;
   private readonly depth: number;
@@ -54,6 +58,11 @@ export class Field {
 
   get choices(): unknown[] {
     return this.schema.enum ?? [true, false];
+  }
+
+  /** Whether the user has entered anything here or below. */
+  get edited(): boolean {
+    return this.all().some(({ text, entries }) => text || entries.length);
   }
 
   get acceptsEntries(): boolean {
@@ -158,7 +167,7 @@ function outside(value: number, min?: number | ExactNumber, max?: number | Exact
 /** Reports whether all fields are valid. If not, it moves the focus to the first problem. */
 export function validate(form: HTMLFormElement, ...roots: (Field | undefined)[]): boolean {
   if (!form.reportValidity()) return false;
-  const valid = roots.every((root) => !root?.all().some((field) => field.problem));
+  const valid = roots.every((root) => !root?.all().some((field) => field.problem || field.rejection));
   if (!valid) focusProblem(form);
   return valid;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Field } from './field.svelte.ts';
 import { ExactNumber, formatJson } from './json.ts';
-import { formSchema, manifestWarnings } from './resource.ts';
+import { formSchema, manifestProblems } from './resource.ts';
 import { SENSITIVE, type Schema } from './schema.ts';
 import { Generator } from './testdata.ts';
 
@@ -113,9 +113,9 @@ test('the differences between a Recipe and the form are named', () => {
     properties,
     recipeParameters: {},
   };
-  expect(manifestWarnings(request, { properties: { own: {} } }, true).join()).toMatch(
+  expect(manifestProblems(request, { properties: { own: {} } }, true).join()).toMatch(
     /lowercase.*cannot set inherited in.*64 bits/,
   );
   const plain = { ...request, name: 'lower', properties: { own: '9223372036854775808' } };
-  expect(manifestWarnings(plain, { properties: { own: {} } }, true)).toEqual([]);
+  expect(manifestProblems(plain, { properties: { own: {} } }, true)).toEqual([]);
 });

@@ -51,8 +51,14 @@ export function resourceBody(r: ResourceRequest) {
   return { location: 'global', properties: { ...r.properties, ...parents, recipe } };
 }
 
-/** Returns the manifest of the Recipe that requests the same resource. */
-export function recipeManifest(r: ResourceRequest): string {
+/** Returns the name of the Secret from which a Recipe takes its sensitive parameters. */
+export function secretNameOf({ name }: ResourceRequest): string {
+  return `${name}-parameters`;
+}
+
+/** Returns the manifest of the Recipe that requests the same resource. It takes the parameters in `secrets` from a Secret. */
+export function recipeManifest(r: ResourceRequest, secrets: string[]): string {
+  const keys = Object.fromEntries(secrets.map((name) => [name, name]));
   const parameters = { ...r.recipeParameters, ...r.properties };
   const spec = {
     type: r.type,
@@ -60,12 +66,13 @@ export function recipeManifest(r: ResourceRequest): string {
     application: r.application || undefined,
     recipe: r.recipe || undefined,
     parameters: Object.keys(parameters).length ? parameters : undefined,
+    parametersFrom: secrets.length ? [{ secretName: secretNameOf(r), keys }] : undefined,
   };
   return formatYaml({ apiVersion: 'radapp.io/v1', kind: 'Recipe', metadata: { name: r.name }, spec }) + '\n';
 }
 
 /** Lists the ways in which a Recipe would differ from the request, for a type with the given schema. */
-export function manifestWarnings(r: ResourceRequest, root: Schema, runsRecipe: boolean): string[] {
+export function manifestProblems(r: ResourceRequest, root: Schema, runsRecipe: boolean): string[] {
   // The controller takes a parameter for a property only if the schema's own `properties` has its name.
   const isProperty = (name: string) => (root.properties ? Object.hasOwn(root.properties, name) : !runsRecipe);
   const misplaced = [
@@ -75,6 +82,7 @@ export function manifestWarnings(r: ResourceRequest, root: Schema, runsRecipe: b
   const withoutStrings = formatJson([r.properties, r.recipeParameters]).replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, '');
   const integers = withoutStrings.match(/(?<![\d.])-?\d{19,}(?![\d.eE])/g)?.map(BigInt) ?? [];
   return [
+    !r.name && 'Enter a name.',
     r.name &&
       !/^[a-z\d]([-a-z\d.]*[a-z\d])?$/.test(r.name) &&
       'The name of a Recipe may have only lowercase letters, digits, dots and hyphens.',

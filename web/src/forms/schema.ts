@@ -132,7 +132,7 @@ export function describeRules(s: Schema, sensitive: boolean): string {
     s.uniqueItems && 'no duplicates',
     bound('format', s.format),
     bound('pattern', s.pattern),
-    !sensitive && s.default !== undefined && `default ${formatJson(s.default)}`,
+    !sensitive && s.default !== undefined && s.default !== '' && `default ${formatJson(s.default)}`,
     s.deprecated && 'deprecated',
   ];
   return rules.filter(Boolean).join(' · ');

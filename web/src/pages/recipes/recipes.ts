@@ -13,6 +13,9 @@ export interface Source {
   apiVersion: string;
   properties: {
     recipes?: Record<string, JsonObject>;
+    defaultGroup?: string;
+    compute?: { namespace?: string };
+    providers?: { kubernetes?: { namespace?: string } };
   };
 }
 
