@@ -6,6 +6,7 @@
   import Command from '../components/Command.svelte';
   import { shellCommand } from '../components/commands.ts';
   import { graph } from '../overview/graph.svelte.ts';
+  import AtStake from '../pages/recovery/AtStake.svelte';
   import Outlook from '../pages/recovery/Outlook.svelte';
   import { api } from '../shell/session.svelte.ts';
 
@@ -16,8 +17,6 @@
   const pending = $derived(resource.tags?.['radapp.io/pending-deletion'] !== undefined);
   const owner = $derived(retained ? undefined : resource.owner);
   const users = $derived([...new Set(graph.users.get(keyOf(node.id)))].map((key) => graph.nodes.get(key)?.name));
-
-  let asked = $state(0);
 
   async function run() {
     const query = { force: retained ? 'true' : undefined };
@@ -36,9 +35,10 @@
     text={shellCommand('kubectl', 'delete', owner.kind.toLowerCase(), owner.name, '--namespace', owner.namespace)}
   />
 {:else}
-  <Action label="Delete" question="Delete {node.name}?" id={node.id} verb="delete" ready={() => ++asked > 0} {run}>
+  <Action label="Delete" question="Delete {node.name}?" id={node.id} verb="delete" {run}>
     <p>This deletes the resource and everything that was created for it, including its data.</p>
-    {#key asked}{#if asked}<Outlook id={node.id} />{/if}{/key}
+    <AtStake ids={[node.id]} />
+    <Outlook id={node.id} />
     {#if pending}
       <p class="notice">Its Recipe is gone, and nobody has approved its deletion.</p>
     {:else if retained}

@@ -13,7 +13,7 @@
   import { groupOf } from '../catalog/ids.ts';
   import Table from '../catalog/Table.svelte';
   import { STACK_ID } from '../stacks/stacks.ts';
-  import { readDrift } from './drift.ts';
+  import { placeOf, readDrift } from './drift.ts';
   import Report from './Report.svelte';
 
   const id = $derived(address.get('id'));
@@ -45,7 +45,9 @@
       {#snippet children({ value: reports })}
         {#if id}
           {#each reports as report (report.id)}
-            <h2><a href={pageOf(report.id)}>{nameOf(report.id)}</a></h2>
+            <h2>
+              <a href={pageOf(report.id)}>{nameOf(report.id)}</a> <small class="muted">in {placeOf(report)}</small>
+            </h2>
             <div class="card"><Report {report} /></div>
           {:else}
             <p class="notice" role="status">Radial has found no drift here.</p>

@@ -7,7 +7,7 @@
   import Value from '../../components/Value.svelte';
   import { clip } from '../../forms/text.ts';
   import { api } from '../../shell/session.svelte.ts';
-  import { DRIFT } from './drift.ts';
+  import { DRIFT, placeOf } from './drift.ts';
 
   let { report }: { report: DriftReport } = $props();
 
@@ -61,7 +61,7 @@
 {#if objects.length}
   <Action
     label="Repair"
-    question="Repair the drift of {nameOf(report.id)}?"
+    question="Repair the drift of {nameOf(report.id)} in {placeOf(report)}?"
     id={report.id}
     verb="operate"
     unavailable={report.repair?.state === 'Running' ? 'A repair is running.' : undefined}
@@ -69,6 +69,7 @@
     run={repair}
   >
     <p>This restores what Radial last applied, and overwrites the changes.</p>
+    {#if report.detected}<p>It has drifted since <Time value={report.detected} />.</p>{/if}
     {#if emptied.length}
       <p>
         <label>

@@ -1,5 +1,6 @@
-import { SYSTEM, type Client, type RequestOptions } from '../../api/client.ts';
-import type { DriftList } from '../../api/types.gen.ts';
+import { nameOf, SYSTEM, type Client, type RequestOptions } from '../../api/client.ts';
+import type { DriftList, DriftReport } from '../../api/types.gen.ts';
+import { groupOf } from '../catalog/ids.ts';
 
 export const DRIFT = `${SYSTEM}/drift`;
 
@@ -11,4 +12,9 @@ export function readDrift(
   o: RequestOptions,
 ): Promise<DriftList> {
   return api.json<DriftList>(DRIFT, { ...o, query: { id, after: known?.revision } });
+}
+
+/** Names the environment of a report, or else its group. */
+export function placeOf({ id, environment }: DriftReport): string {
+  return environment ? `the environment ${nameOf(environment)}` : `the group ${groupOf(id)}`;
 }

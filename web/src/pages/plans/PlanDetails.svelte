@@ -9,10 +9,13 @@
   import OperationProgress from '../../components/OperationProgress.svelte';
   import Time from '../../components/Time.svelte';
   import { clip } from '../../forms/text.ts';
+  import { href } from '../../shell/address.svelte.ts';
   import { api } from '../../shell/session.svelte.ts';
   import { groupOf } from '../catalog/ids.ts';
+  import AtStake from '../recovery/AtStake.svelte';
   import Difference from '../stacks/Difference.svelte';
-  import { asStackChange, PLANS, titleOf, WAITING } from './plans.ts';
+  import { endangered } from '../stacks/effects.ts';
+  import { asStackChange, effectsHeading, PLANS, titleOf, WAITING } from './plans.ts';
   import PlanState from './PlanState.svelte';
 
   let { name }: { name: string } = $props();
@@ -29,6 +32,7 @@
 
 <Loaded query={stored}>
   {#snippet children(plan)}
+    {const changes = $derived((plan.changes ?? []).map(asStackChange))}
     <dl class="card">
       <dt>State</dt>
       <dd>
@@ -55,17 +59,25 @@
           {#if plan.decision.comment}<div>{clip(plan.decision.comment, 2000)}</div>{/if}
         </dd>
       {/if}
-      <dt>{plan.appliedAt ? 'Applied' : 'Expires'}</dt>
-      <dd><Time value={plan.appliedAt ?? plan.expiresAt} /></dd>
+      {#if plan.appliedAt}
+        <dt>Applied</dt>
+        <dd><Time value={plan.appliedAt} /></dd>
+      {:else if !['Stale', 'Superseded'].includes(plan.state)}
+        <dt>{plan.state === 'Expired' ? 'Expired' : 'Expires'}</dt>
+        <dd><Time value={plan.expiresAt} /></dd>
+      {/if}
     </dl>
 
     {#snippet warning()}
       {#if plan.effects?.length}
         <div class={['notice', 'effects', plan.destructive && 'error']}>
-          When it is applied, this plan:
+          {effectsHeading(plan)}
           <ul aria-label="Effects">
             {#each plan.effects as text, i (i)}<li>{clip(text, 1000)}</li>{/each}
           </ul>
+          {#if plan.appliedAt && plan.destructive}
+            <a href={href({ page: 'recovery' })}>Recovery</a> shows what can still be brought back, and until when.
+          {/if}
         </div>
       {/if}
     {/snippet}
@@ -78,9 +90,11 @@
             primary={action === 'approve' && !plan.destructive}
             question="{label} the plan {plan.name}?"
             unavailable={plan.cannotApprove}
+            ready={() => !(comment = '')}
             run={() => act(action, { comment })}
           >
             <p>{titleOf(plan)}: {plan.summary}. The decision is for this plan only, and is audited.</p>
+            <AtStake ids={endangered(changes)} />
             {@render warning()}
             <label class="comment">Comment <input bind:value={comment} /></label>
           </Action>
@@ -92,15 +106,17 @@
         question="Apply the plan {plan.name}?"
         id={plan.target}
         verb={plan.kind === 'Deletion' ? 'delete' : 'write'}
+        unavailable={plan.cannotApply}
         run={() => act('apply')}
       >
         <p>{titleOf(plan)}: {plan.summary}. Radial refuses the plan if it would now make other changes.</p>
+        <AtStake ids={endangered(changes)} />
         {@render warning()}
       </Action>
     {/if}
 
     <h2>Changes</h2>
-    <Difference changes={(plan.changes ?? []).map(asStackChange)} />
+    <Difference {changes} />
     {#if plan.unknown?.length}
       <h2>Known only during the run</h2>
       <p class="muted">The plan does not bind these values.</p>

@@ -22,6 +22,12 @@ export function titleOf({ kind, target }: Plan): string {
   return `${kind} ${['Deployment', 'Stack'].includes(kind) ? '' : kind === 'Rollout' ? 'in ' : 'of '}${nameOf(target)}`;
 }
 
+/** Introduces the effects of a plan, which are in the present tense whether or not they can still happen. */
+export function effectsHeading({ state }: Plan): string {
+  if ([WAITING, 'Ready', 'Approved'].includes(state)) return 'When it is applied, this plan:';
+  return `This plan has ${state === 'Applied' ? '' : 'not '}been applied. Its preview said that it:`;
+}
+
 /** Returns the reason of a plan as a sentence. */
 export function asSentence(reason: string): string {
   return `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;

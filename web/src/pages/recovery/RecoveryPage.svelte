@@ -1,6 +1,6 @@
 <script lang="ts">
   import { nameOf } from '../../api/client.ts';
-  import { OPERATIONS } from '../../api/operations.ts';
+  import { operationOf } from '../../api/operations.ts';
   import type { DeletedList, DeletedResource } from '../../api/types.gen.ts';
   import Action from '../../components/Action.svelte';
   import Loaded from '../../components/Loaded.svelte';
@@ -13,22 +13,22 @@
   import { groupOf } from '../catalog/ids.ts';
   import { live } from '../catalog/live.svelte.ts';
   import Table from '../catalog/Table.svelte';
+  import DeletedFacts from './DeletedFacts.svelte';
   import { DELETED, formatBytes } from './recovery.ts';
 
   const deleted = live(
     (signal) => api.json<DeletedList>(DELETED, { signal }),
     () => true,
   );
-  let started: { name: string; operation: string } | undefined = $state();
+  let started: { entry: DeletedResource; operation: string } | undefined = $state.raw();
   // The list can change below an open question, which must stay about the deleted data that it was opened for.
   let chosen: DeletedResource | undefined = $state.raw();
   const choose = (entry: DeletedResource) => () => Boolean((chosen = entry));
 
   async function undelete() {
-    const { name, resourceId } = chosen!;
-    const response = await api.send(`${DELETED}/${name}/undelete`, { method: 'POST', body: {} });
-    const operation = nameOf(new URL(response.headers.get('Azure-AsyncOperation')!).pathname);
-    started = { name: nameOf(resourceId), operation };
+    const entry = chosen!;
+    const response = await api.send(`${DELETED}/${entry.name}/undelete`, { method: 'POST', body: {} });
+    started = { entry, operation: operationOf(response)! };
   }
 
   async function purge() {
@@ -87,6 +87,7 @@
                 ready={choose(entry)}
                 run={undelete}
               >
+                <DeletedFacts entry={chosen!} />
                 {#if chosen?.exists && !chosen.outside}
                   <p>A resource of this name exists. Its pods restart, and its volumes enter the recovery window.</p>
                 {/if}
@@ -94,11 +95,13 @@
               <Action
                 label="Purge"
                 question="Delete the data of {nameOf(chosen?.resourceId)} permanently?"
-                verb="operate"
+                verb="delete"
+                unavailable={entry.cannotPurge}
                 ready={choose(entry)}
                 run={purge}
               >
-                <p>This cannot be undone.</p>
+                <DeletedFacts entry={chosen!} />
+                <p class="notice error">This cannot be undone.</p>
                 {#if chosen?.outside?.forgotten}<p>Only its state and its passwords are deleted.</p>{/if}
                 {#each chosen?.volumes.filter(({ retained }) => retained) ?? [] as { name }, i (i)}
                   <p>Volume {name} leaves the list, but stays because its own reclaim policy is Retain.</p>
@@ -112,7 +115,11 @@
     {/snippet}
   </Loaded>
   {#if started}
-    <h2>Bringing back {started.name}</h2>
-    {#key started}<OperationProgress operation="{OPERATIONS}/{started.operation}" />{/key}
+    {const { resourceId, owner, exists } = $derived(started.entry)}
+    <h2>Bringing back {nameOf(resourceId)}</h2>
+    {#key started}<OperationProgress operation={started.operation} />{/key}
+    {#if owner && !exists}
+      <p class="notice">Apply {owner.kind} {owner.namespace}/{owner.name} again, so that its workloads get the data.</p>
+    {/if}
   {/if}
 </Frame>

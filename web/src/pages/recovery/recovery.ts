@@ -19,12 +19,9 @@ export function formatWindow(seconds: number): string {
   return seconds ? `${seconds / length}${unit}` : 'off';
 }
 
-/** Says whether a deletion that happens now can be undone, and until when. */
+/** Says whether a deletion can be undone, and for how long. It has no date, because a plan may be read long after its deletion. */
 export function undoText({ seconds, reason }: Undo): string {
   if (!seconds) return `cannot be undone: ${reason}`;
-  const end = new Date(Date.now() + seconds * 1000).toLocaleString('en-GB', {
-    dateStyle: 'medium',
-    timeStyle: 'short',
-  });
-  return `can be undone until ${end}`;
+  const days = seconds / 86_400;
+  return `can be undone for ${Number.isInteger(days) ? `${days} ${days > 1 ? 'days' : 'day'}` : formatWindow(seconds)} afterwards`;
 }

@@ -16,6 +16,7 @@
   import { groupOf, sameId } from '../catalog/ids.ts';
   import { live } from '../catalog/live.svelte.ts';
   import Table from '../catalog/Table.svelte';
+  import AtStake from '../recovery/AtStake.svelte';
   import Outlook from '../recovery/Outlook.svelte';
   import { describeResource, isBusy, readStack, STACK_VERSION, type StoredStack } from './stacks.ts';
   import StackState from './StackState.svelte';
@@ -32,8 +33,6 @@
     const query = { 'unmanageAction.Resources': properties.actionOnUnmanage.resources };
     return api.send(id, { method: 'DELETE', apiVersion: STACK_VERSION, query, headers: { 'If-Match': etag } });
   }
-
-  let asked = $state(0);
 </script>
 
 {#if stored.error instanceof ApiError && stored.error.status === 404}
@@ -119,11 +118,10 @@
       <h2>Delete the stack</h2>
       <Action
         label="Delete"
-        question="Delete the stack {stack.name}?"
+        question="Delete the stack {stack.name} of the group {groupOf(stack.id)}?"
         {id}
         verb="delete"
         unavailable={isBusy(stack) ? 'An operation of the stack is running.' : undefined}
-        ready={() => ++asked > 0}
         run={() => remove(stack)}
       >
         <p>
@@ -137,7 +135,10 @@
           {/each}
           {#if p.resources.length > 10}<li>and {p.resources.length - 10} more</li>{/if}
         </ul>
-        {#key asked}{#if asked && deletes}<Outlook {id} />{/if}{/key}
+        {#if deletes}
+          <AtStake ids={p.resources.map((resource) => describeResource(resource).node ?? '')} />
+          <Outlook {id} />
+        {/if}
       </Action>
     {/snippet}
   </Loaded>

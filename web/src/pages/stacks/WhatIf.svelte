@@ -10,9 +10,10 @@
   import FieldInput from '../../forms/FieldInput.svelte';
   import { exactJson, formatJson, type JsonObject } from '../../forms/json.ts';
   import { api } from '../../shell/session.svelte.ts';
+  import AtStake from '../recovery/AtStake.svelte';
   import Difference from './Difference.svelte';
   import { summarize } from './difference.ts';
-  import { losesData } from './effects.ts';
+  import { endangered, losesData } from './effects.ts';
   import { isBusy, STACK_VERSION, updateBody, type StoredStack } from './stacks.ts';
   import { parametersForm, parseTemplate, readText } from './template.ts';
 
@@ -154,6 +155,7 @@
     run={apply}
   >
     <p>{summarize(preview?.changes ?? [])}.</p>
+    <AtStake ids={endangered(preview?.changes ?? [])} />
     {#if losesData(preview?.changes ?? [])}<p class="notice error">
         Objects are deleted or replaced, with their data.
       </p>{/if}

@@ -69,3 +69,12 @@ export function effectLines({
 export function losesData(changes: StackChange[]): boolean {
   return changes.some(({ effects }) => effects?.some(({ dataLoss }) => dataLoss));
 }
+
+/** Returns the ids of the resources that some changes delete, or whose objects they delete or replace. */
+export function endangered(changes: StackChange[]): string[] {
+  return changes.flatMap(({ id, changeType, effects = [] }) =>
+    [...(changeType === 'delete' ? [{ id }] : []), ...effects.filter(({ dataLoss }) => dataLoss)].flatMap(
+      (c) => c.id ?? [],
+    ),
+  );
+}
