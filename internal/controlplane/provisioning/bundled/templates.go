@@ -79,7 +79,8 @@ func (t Templates) Read(ctx context.Context, path string) ([]byte, error) {
 			name, strings.Join(slices.Sorted(maps.Keys(t.paths)), ", "))
 	case path != current:
 		// The detail tells this from an outage of a registry, so that nobody is asked to approve a run that must fail.
-		return nil, core.Errorf(core.CodeRecipeDownload, "%.120q names a version that this installation lacks: use %s", path, recipes.Unpinned(path)).
+		return nil, core.Errorf(core.CodeRecipeDownload, "%.120q names a version that this installation lacks: use %s",
+			path, recipes.Unpinned(path)).
 			WithDetails(core.Error{Code: core.CodeRecipeInvalid, Message: "the recipe cannot run until its path is replaced"})
 	}
 
