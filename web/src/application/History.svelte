@@ -1,4 +1,4 @@
-<!-- @component Lists the latest operations on an application's members, and the revisions of its Deployments. -->
+<!-- @component Lists the latest operations on an application's members, and the revisions of its workloads. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import { keyOf, SYSTEM } from '../api/client.ts';
@@ -41,12 +41,12 @@
 
   // These come from the cluster, which may be slow or down, so the operations do not wait for them.
   const id = $derived(application.id);
-  const deployments = $derived(members.filter(({ owner }) => owner?.startsWith('Deployment/')));
-  const hasDeployments = $derived(deployments.length > 0);
+  const workloads = $derived(members.filter(({ owner = '' }) => /^(Deployment|StatefulSet|DaemonSet)\//.test(owner)));
+  const hasWorkloads = $derived(workloads.length > 0);
   const releases = query(
     async (signal) =>
-      hasDeployments ? api.json<RevisionList>(`${SYSTEM}/revisions`, { query: { id }, signal }) : undefined,
-    () => graph.revisionOf(deployments.map(({ id }) => keyOf(id))),
+      hasWorkloads ? api.json<RevisionList>(`${SYSTEM}/revisions`, { query: { id }, signal }) : undefined,
+    () => graph.revisionOf(workloads.map(({ id }) => keyOf(id))),
   );
   const revisions = $derived(releases.value?.revisions ?? []);
 </script>

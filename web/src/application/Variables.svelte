@@ -40,7 +40,7 @@
           <Copy text={names.join('\n')} what="the variables of {node.name}" />
         </div>
       {:else}
-        <span class="muted">None</span>
+        <span class="muted">None from connections</span>
       {/if}
     </td>
   {/snippet}

@@ -101,11 +101,17 @@
   }
 
   const unselected = $derived(fitted(whole));
+  /** The node that was selected last. It stays out of its fold and in view, because a narrow panel has covered it. */
+  let recent: string | undefined = $state();
+  $effect.pre(() => {
+    if (selection) recent = selection;
+  });
   const picture = $derived.by(() => {
-    if (!selection) return unselected;
+    const key = selection ?? recent;
+    if (!key) return unselected;
     // Among the smaller folds, only the one that hides the selected node opens.
     const wanted =
-      unselected.folding === 'layers' ? [...pathOf(structure, selection)].slice(0, MAX_REVEALED) : [selection];
+      selection && unselected.folding === 'layers' ? [...pathOf(structure, selection)].slice(0, MAX_REVEALED) : [key];
     const hides = (box: Box) => wanted.some((key) => key !== box.key && nodesIn(box).includes(key));
     if (![whole, unselected].some(({ boxes }) => boxes.some(hides))) return unselected;
     const view = JSON.parse(viewText);
@@ -192,7 +198,8 @@
     const boxes = [...layout.boxes.values()];
     const contents = boxes.filter((box) => opened?.members.has(box.fold?.members[0] ?? box.key));
     const target = layout.boxes.get(chosen ?? '');
-    if (first || !(target || contents.length)) camera.open(layout.bounds, target ? titleOf(target) : worstOf(boxes));
+    const main = target ?? layout.boxes.get(recent ?? '');
+    if (first || !(target || contents.length)) camera.open(layout.bounds, main ? titleOf(main) : worstOf(boxes));
     if (opened && contents.length && !layout.boxes.has(opened.key)) {
       camera.fit(layout.bounds);
       camera.reveal(worstOf(contents)!, contents);
@@ -228,7 +235,7 @@
       opened = { key: entry, members: new Set([key, ...parts.keys]), focus: false };
       return onunfold([...unfolded, entry]);
     }
-    opened = undefined;
+    [opened, recent] = [undefined, undefined];
     onunfold(unfolded.filter((other) => other !== entry));
   }
 
@@ -246,7 +253,7 @@
   }
 
   function refold(keys: string[]) {
-    [camera.manual, opened] = [false, undefined];
+    [camera.manual, opened, recent] = [false, undefined, undefined];
     onunfold(keys);
   }
 

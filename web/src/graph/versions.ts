@@ -37,9 +37,9 @@ export function versionOf({ image, earlier = [] }: ContainerImage, subject: stri
   return before.length ? `${before.join(', ')} → ${texts.at(-1)}` : texts.at(-1)!;
 }
 
-/** Returns the container that stands for a node: the one with its name, or else the first. */
+/** Returns the container that stands for a node: the default one of kubectl, the one with its name, or else the first. */
 export function mainImageOf({ name, images = [] }: TopologyNode): ContainerImage | undefined {
-  return images.find(({ container }) => container === name) ?? images[0];
+  return images.find((image) => image.default) ?? images.find(({ container }) => container === name) ?? images[0];
 }
 
 /** Returns the version of a node's main container, or nothing if it has none. */

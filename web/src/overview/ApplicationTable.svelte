@@ -3,7 +3,7 @@
   import Health from '../components/Health.svelte';
   import Time from '../components/Time.svelte';
   import { clip } from '../forms/text.ts';
-  import { lastBackupOf, marksOf, type Application } from './applications.ts';
+  import { backupsOf, marksOf, type Application } from './applications.ts';
   import { linkTo } from './links.ts';
   import Marks from './Marks.svelte';
   import Problems from './Problems.svelte';
@@ -35,7 +35,7 @@
   <tbody>
     {#each applications as application (application.key)}
       {const { node, name, health, problems } = $derived(application)}
-      {const lastBackup = $derived(lastBackupOf(application))}
+      {const backups = $derived(backupsOf(application))}
       <tr>
         <th scope="row">
           <a href={linkTo(application)} class={{ outside: !node }}>{clip(name)}</a>
@@ -46,7 +46,10 @@
         <td class="content">
           <div class="row">
             <Versions {application} />
-            {#if lastBackup}<small class="muted">Last backup: <Time value={lastBackup} /></small>{/if}
+            {#if backups?.oldest}<small class="muted">Last backup: <Time value={backups.oldest} /></small>{/if}
+            {#if backups?.lacking.length}<small class="muted">
+                No backup of {clip(backups.lacking.join(', '))}
+              </small>{/if}
             <Marks node={marksOf(application)} />
           </div>
           <Problems {problems} link={(id) => linkTo(application, id)} />

@@ -7,6 +7,8 @@
   import Loaded from '../components/Loaded.svelte';
   import Paged from '../components/Paged.svelte';
   import { withShortDigest } from '../graph/versions.ts';
+  import { sameId } from '../pages/catalog/ids.ts';
+  import { readRecipes } from '../pages/recipes/recipes.ts';
   import { formatWindow, SETTINGS } from '../pages/recovery/recovery.ts';
   import { href } from '../shell/address.svelte.ts';
   import { api, topology } from '../shell/session.svelte.ts';
@@ -31,7 +33,6 @@
     recovery?: { window?: string };
     deletionPolicy?: string;
     recipePacks?: string[];
-    recipes?: Record<string, Record<string, { templateKind: string; templatePath: string }>>;
   }
 
   const APPROVALS = new Map([
@@ -51,6 +52,10 @@
   const apiVersion = $derived(node.apiVersion);
   const environment = query(
     async (signal) => (await api.json<{ properties: Properties }>(id, { apiVersion, signal })).properties,
+    () => `${topology.snapshots} ${node.revision}`,
+  );
+  const recipes = query(
+    async (signal) => (await readRecipes(api, signal)).recipes,
     () => `${topology.snapshots} ${node.revision}`,
   );
   const settings = query((signal) => api.json<RecoverySettings>(SETTINGS, { signal }));
@@ -105,37 +110,38 @@
 {:else if node.reason}
   <p class="notice">{node.reason}</p>
 {/if}
-{#if environment.value}
-  {const { recipePacks, recipes } = $derived(environment.value)}
-  <h2>Recipes</h2>
-  {#if Object.keys(recipes ?? {}).length}
-    <table class="stacked" aria-label="Recipes">
-      <thead>
-        <tr>
-          {#each ['Type', 'Recipe', 'Kind', 'Template'] as title (title)}<th scope="col">{title}</th>{/each}
-        </tr>
-      </thead>
-      <tbody>
-        {#each Object.entries(recipes ?? {}) as [type, named] (type)}
-          {#each Object.entries(named) as [name, { templateKind, templatePath }] (name)}
+<h2>Recipes</h2>
+<Loaded query={recipes}>
+  {#snippet children(all)}
+    {const own = $derived(all.filter(({ environments }) => environments.some((other) => sameId(other.id, id))))}
+    {#if own.length}
+      <table class="stacked" aria-label="Recipes">
+        <thead>
+          <tr>
+            {#each ['Type', 'Recipe', 'Kind', 'Template'] as title (title)}<th scope="col">{title}</th>{/each}
+          </tr>
+        </thead>
+        <tbody>
+          {#each own as { id, type, name, inPack, source, templateKind, templatePath } (id)}
             <tr>
               <th scope="row"><a href={href({ page: 'types', id: type })}>{type}</a></th>
               <td data-label="Recipe">
-                <a href={href({ page: 'recipes', id: `${id}/recipes/${type}/${name}` })}>{name}</a>
+                <a href={href({ page: 'recipes', id })}>{name}</a>
+                {#if inPack}<small class="muted">from pack {source.name}</small>{/if}
               </td>
               <td data-label="Kind">{templateKind}</td>
               <td><code title={templatePath}>{withShortDigest(templatePath)}</code></td>
             </tr>
           {/each}
-        {/each}
-      </tbody>
-    </table>
-  {:else}
-    <p class="muted">
-      {recipePacks?.length ? 'Its recipes come from its packs.' : 'It has no recipes, so it cannot provision anything.'}
-    </p>
-  {/if}
-{/if}
+        </tbody>
+      </table>
+    {:else if environment.value?.recipePacks?.length}
+      <p class="muted">Its packs have no recipe that you may see.</p>
+    {:else}
+      <p class="muted">It has no recipes, so it cannot provision anything.</p>
+    {/if}
+  {/snippet}
+</Loaded>
 
 <style>
   @media (width >= 1100px) {

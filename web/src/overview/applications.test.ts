@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { TopologyNode } from '../api/types.gen.ts';
 import { byKey, sample } from '../graph/samples.ts';
-import { applicationsOf, countsOf, filterApplications, OUTSIDE, sortApplications } from './applications.ts';
+import { applicationsOf, backupsOf, countsOf, filterApplications, OUTSIDE, sortApplications } from './applications.ts';
 
 const application = (name: string, health: string) =>
   sample(name, [], { layer: 'application', environment: '/staging', health, reason: 'Its own reason.' });
@@ -88,4 +88,16 @@ test('a discovered dependency hides no problem, and the other end of a connectio
   const all = applicationsOf(byKey([application('shop', 'Failed'), web, member('api', 'Failed'), peer]));
   expect([...all.keys()]).toEqual(['/shop']);
   expect(all.get('/shop')!.problems.map(({ name }) => name)).toEqual(['api', 'web']);
+});
+
+test('a last backup does not stand for a database that has none', () => {
+  const database = (name: string, backups?: TopologyNode['backups']) =>
+    member(name, 'Ready', [], { layer: 'resource', type: 'Radius.Data/mySqlDatabases', backups });
+  const members = [
+    database('orders', { lastBackup: '2027-01-02T03:00:00Z' }),
+    database('ledger'),
+    member('web', 'Ready'),
+  ];
+  const shop = applicationsOf(byKey([application('shop', 'Ready'), ...members])).get('/shop')!;
+  expect(backupsOf(shop)).toEqual({ oldest: '2027-01-02T03:00:00Z', lacking: ['ledger'] });
 });

@@ -79,7 +79,7 @@ function problemsOf({ node, members }: Application, nodes: Nodes): Problem[] {
       : worst.layer === 'recipe'
         ? 'recipe'
         : `${nameOf(worst.type)} ${worst.name}`;
-    problems.push({ id, name, part, health: worst.health, reason: worst.reason ?? '' });
+    problems.push({ id, name, part, health: worst.health, reason: reasonOf(worst) });
   }
   // Drift is never the consequence of another problem.
   for (const { id, name, drift } of members.filter(isMain)) {
@@ -87,10 +87,16 @@ function problemsOf({ node, members }: Application, nodes: Nodes): Problem[] {
       problems.push({ id, name, health: DRIFTED, reason: drift });
     }
   }
-  if (node && !problems.some(({ health }) => severityOf(health) >= severityOf(node.health))) {
-    problems.push({ id: node.id, name: node.name, health: node.health, reason: node.reason ?? '' });
+  // An outline lacks the objects that make its members worse than they look.
+  const explains = ({ health }: Problem) => node!.outline || severityOf(health) >= severityOf(node!.health);
+  if (node && !problems.some(explains)) {
+    problems.push({ id: node.id, name: node.name, health: node.health, reason: reasonOf(node) });
   }
   return problems.sort((a, b) => severityOf(b.health) - severityOf(a.health) || compare(a.name, b.name));
+}
+
+function reasonOf({ outline, health, team, reason = '' }: TopologyNode): string {
+  return outline ? `It is ${health}. ${team ? `Team ${team}` : 'Its team'} can see why.` : reason;
 }
 
 function groupBySubject(nodes: TopologyNode[], subjectOf: Map<string, string>): Iterable<TopologyNode[]> {
@@ -165,7 +171,16 @@ export function marksOf({ node, members, health, environment }: Application) {
   return { id: environment, health, plans, findings: members.flatMap(({ findings = [] }) => findings) };
 }
 
-/** Returns the time of the oldest among the last backups of an application, unless a scheduled one is still missing. */
-export function lastBackupOf({ members }: Application): string | undefined {
-  return members.flatMap(({ backups }) => (backups ? (backups.lastBackup ?? '') : [])).sort()[0];
+/**
+ * Returns the oldest among the last backups of an application, and the names of its databases that have none. It returns
+ * nothing if no member has a backup or a schedule.
+ */
+export function backupsOf({ members }: Application): { oldest?: string; lacking: string[] } | undefined {
+  if (!members.some(({ backups }) => backups?.scheduled || backups?.lastBackup)) return undefined;
+  const needsBackup = ({ layer, type, backups }: TopologyNode) =>
+    backups?.scheduled || (layer === 'resource' && /Databases$/i.test(type));
+  return {
+    oldest: members.flatMap(({ backups }) => backups?.lastBackup ?? []).sort()[0],
+    lacking: members.filter((n) => needsBackup(n) && !n.backups?.lastBackup).map(({ name }) => name),
+  };
 }

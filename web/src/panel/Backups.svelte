@@ -17,6 +17,11 @@
       </dd>
     {/each}
   </dl>
+  {#if status.hasEarlier}
+    <p class="muted">It has earlier backups, but none is known to have its present data.</p>
+  {:else if status.scheduled && !status.lastBackup}
+    <p class="muted">Backups are scheduled, and none has succeeded yet.</p>
+  {/if}
   {#if !status.scheduled}<p class="muted">Radial has no backup scheduled for it.</p>{/if}
 </section>
 

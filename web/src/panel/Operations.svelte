@@ -16,7 +16,7 @@
     operations: Operation[];
     /** The operations that these were part of. If they are given, the list is a history: detailed, and closed at first. */
     parents?: Operation[];
-    /** The revisions of Deployments to list among them. */
+    /** The revisions of workloads to list among them. */
     revisions?: Revision[];
     onchange: () => void;
   }
@@ -115,7 +115,7 @@
 {#snippet revisionEntry(entry: Entry, revision: Revision)}
   <div class="head plain">
     <span class="what">
-      <strong>{revision.restores ? 'Roll back' : 'Update'} {nameOf(revision.resource)}</strong>
+      <strong>{revision.created ? 'Update' : 'Roll back'} {nameOf(revision.resource)}</strong>
       <small class="origin">through {revision.owner}</small>
     </span>
     <small class="muted">{numberOf(revision)}</small>

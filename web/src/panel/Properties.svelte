@@ -2,10 +2,10 @@
 <script lang="ts">
   import type { Resource } from '../api/types.gen.ts';
   import Value from '../components/Value.svelte';
-  import { flatten } from './properties.ts';
+  import { flatten, inEffect } from './properties.ts';
 
   let { resource }: { resource: Resource } = $props();
-  const rows = $derived([...flatten(resource.properties ?? {}), ...flatten(resource.tags ?? {}, 'tags.')]);
+  const rows = $derived([...flatten(inEffect(resource.properties ?? {})), ...flatten(resource.tags ?? {}, 'tags.')]);
   let limit = $state(50);
 </script>
 

@@ -1,4 +1,4 @@
-<!-- @component Says how a revision of a Deployment differs from the one before. It has the names of variables, never their values. -->
+<!-- @component Says how a revision of a workload differs from the one before. It has the names of variables, never their values. -->
 <script lang="ts">
   import type { Revision } from '../api/types.gen.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Operation, Revision } from '../api/types.gen.ts';
-import { entriesOf, originOf, textsOf, titleOf, withoutNoise } from './history.ts';
+import { changesOf, entriesOf, originOf, textsOf, titleOf, withoutNoise } from './history.ts';
 
 const stack = { verb: 'PUT', resourceId: '/providers/Microsoft.Resources/deploymentStacks/shop' };
 const cascade = { verb: 'DELETE', resourceId: '/providers/System.Resources/cascades/1a2b' };
@@ -93,4 +93,12 @@ test('a release is one entry, and one that changes only variables or rolls back 
     'back,3',
     'b,2',
   ]);
+});
+
+test('the fields with hidden values come after the others', () => {
+  const changes = [
+    { path: 'env', hidden: true },
+    { path: 'image', after: '"web:2"' },
+  ];
+  expect(changesOf({ key: '', operation: { changes } as Operation }).map(({ path }) => path)).toEqual(['image', 'env']);
 });

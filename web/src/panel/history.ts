@@ -75,7 +75,7 @@ export function isOnlyRecorded({ adopted, status }: Operation): boolean {
   return Boolean(adopted) && status === 'Succeeded';
 }
 
-/** A line of the history: an operation, a revision of a Deployment, or both if they are the same release. */
+/** A line of the history: an operation, a revision of a workload, or both if they are the same release. */
 export interface Entry {
   key: string;
   operation?: Operation;
@@ -98,7 +98,7 @@ function isSameRelease({ resourceId, changes, startTime }: Operation, { resource
   );
 }
 
-/** Merges operations and the revisions of Deployments, which are both ordered newest first. So is the result. */
+/** Merges operations and the revisions of workloads, which are both ordered newest first. So is the result. */
 export function entriesOf(operations: Operation[], revisions: Revision[] = []): Entry[] {
   const entries: Entry[] = operations.map((operation) => ({ key: operation.name, operation }));
   if (!revisions.length) return entries;
@@ -122,7 +122,10 @@ export function entriesOf(operations: Operation[], revisions: Revision[] = []): 
   return entries.sort((a, b) => times.get(b)! - times.get(a)!);
 }
 
-/** Returns the changed fields of an entry. The images of its revision take the place of the operation's first one. */
+/**
+ * Returns the changed fields of an entry. The images of its revision take the place of the operation's first one.
+ * The fields with hidden values come last, because a closed entry shows only the first few.
+ */
 export function changesOf({ operation, revision }: Entry): FieldChange[] {
   const images = revision?.images ?? [];
   const text = (image?: string) => image && JSON.stringify(image);
@@ -132,7 +135,9 @@ export function changesOf({ operation, revision }: Entry): FieldChange[] {
       before: text(before),
       after: text(after),
     })),
-    ...(operation?.changes ?? []).filter(({ path }) => !revision || path !== IMAGE),
+    ...(operation?.changes ?? [])
+      .filter(({ path }) => !revision || path !== IMAGE)
+      .sort((a, b) => Number(a.hidden ?? 0) - Number(b.hidden ?? 0)),
   ];
 }
 

@@ -12,3 +12,13 @@ export function flatten(object: object, prefix = '', depth = 1): [string, unknow
     return expand ? flatten(value, `${prefix}${name}.`, depth + 1) : [[prefix + name, value]];
   });
 }
+
+/** Returns properties as workloads get them: a value of the recipe or of an existing server replaces the schema's default. */
+export function inEffect(properties: Record<string, unknown>): object {
+  const { computedValues = {} } = (properties.status ?? {}) as { computedValues?: object };
+  // A property that is null is hidden, and stays so.
+  const replaced = Object.entries(computedValues).filter(
+    ([name]) => Object.hasOwn(properties, name) && properties[name] !== null,
+  );
+  return { ...properties, ...Object.fromEntries(replaced) };
+}

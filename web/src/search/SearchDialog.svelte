@@ -1,10 +1,12 @@
 <!-- @component Searches the pages, the nodes and the catalog, which it reads when it opens. -->
 <script lang="ts">
   import { untrack } from 'svelte';
+  import { nameOf } from '../api/client.ts';
   import { query } from '../api/query.svelte.ts';
   import type { TopologyNode } from '../api/types.gen.ts';
   import Health from '../components/Health.svelte';
   import { layerOf, rankOf } from '../graph/layers.ts';
+  import { imagesOf, mainVersionOf } from '../graph/versions.ts';
   import { graph } from '../overview/graph.svelte.ts';
   import { nodePage } from '../overview/links.ts';
   import { kindOf } from '../overview/rows.ts';
@@ -17,9 +19,11 @@
 
   let { onclose }: { onclose: () => void } = $props();
 
-  // The nodes are read once, so that results do not move under the user's hand while the topology changes.
+  // The nodes are read once from the summary and once from the whole topology, so that results do not move under the
+  // user's hand while the topology changes.
+  const complete = $derived(topology.snapshots > 0);
   const loaded = $derived(graph.nodes.size > 0 && !topology.partial);
-  const nodes = $derived(loaded ? untrack(() => [...graph.nodes.values()]) : []);
+  const nodes = $derived(complete || loaded ? untrack(() => [...graph.nodes.values()]) : []);
   const known = $derived([
     ...pages.map(({ name, title }): Entry => ({ title, kind: 'Page', href: href({ page: name }) })),
     ...nodes.toSorted((a, b) => rankOf(a.layer) - rankOf(b.layer)).map(entryOf),
@@ -36,22 +40,39 @@
   $effect(() => dialog.showModal());
   $effect(() => document.getElementById(`result-${active}`)?.scrollIntoView({ block: 'nearest' }));
 
+  // An Enter that comes before the nodes waits for them.
+  let entered = $state(false);
+  $effect(() => {
+    const entry = shown[active];
+    if (entered && entry && (complete || chosen || entry.kind === 'Page')) untrack(() => visit(entry));
+  });
+
   function entryOf(node: TopologyNode): Entry {
-    const { name, layer, namespace, group } = node;
+    const { name, layer, namespace, group, team, environment, application, entryPoints = [] } = node;
     const health = layer === 'environment' ? undefined : node.health;
-    const detail = [kindOf(node), namespace ?? group].filter(Boolean).join(' · ');
-    return { title: name, kind: layerOf(layer).singular, detail, href: nodePage(node), health };
+    const places = new Set([nameOf(environment), namespace ?? group]);
+    const hosts = entryPoints.flatMap(({ addresses = [] }) => addresses);
+    const detail = [kindOf(node), ...places, team && `team ${team}`, mainVersionOf(node), ...hosts];
+    const service = nameOf(node.type) === 'Service' ? `${name}.${namespace}.svc.cluster.local` : '';
+    return {
+      title: name,
+      kind: layerOf(layer).singular,
+      detail: detail.filter(Boolean).join(' · '),
+      keywords: [nameOf(application), service, ...imagesOf(node)].join(' '),
+      href: nodePage(node),
+      health,
+    };
   }
 
-  function visit(entry: Entry | undefined) {
-    if (!entry) return;
+  function visit(entry: Entry) {
+    entered = false;
     dialog.close();
     address.go(entry.href);
   }
 
   function onkeydown(event: KeyboardEvent) {
     if (event.isComposing) return;
-    if (event.key === 'Enter') visit(shown[active]);
+    if (event.key === 'Enter') entered = true;
     else if (event.key === 'ArrowDown') chosen = shown[(active + 1) % shown.length];
     else if (event.key === 'ArrowUp') chosen = shown.at(active - 1);
     else return;
@@ -67,11 +88,11 @@
     aria-controls="results"
     aria-expanded={shown.length > 0}
     aria-activedescendant={shown.length ? `result-${active}` : undefined}
-    placeholder="Search applications, resources, recipes, types…"
+    placeholder="Search names, hosts, versions, teams…"
     autocomplete="off"
     spellcheck="false"
     bind:value={text}
-    oninput={() => (chosen = undefined)}
+    oninput={() => ([chosen, entered] = [undefined, false])}
     {onkeydown}
   />
   <ul id="results" role="listbox" aria-label="Results" hidden={!shown.length}>

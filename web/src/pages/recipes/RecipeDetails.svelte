@@ -16,7 +16,9 @@
   import RecipeParameters from './RecipeParameters.svelte';
   import { publicPath, usage, type Recipe } from './recipes.ts';
 
-  let { recipe }: { recipe: Recipe } = $props();
+  /** `copies` has the recipe and those that other environments have registered with the same template. */
+  let { recipe, copies }: { recipe: Recipe; copies: Recipe[] } = $props();
+  const others = $derived(copies.filter((copy) => copy !== recipe));
 
   const HEALTH: Record<string, string> = {
     Running: 'Progressing',
@@ -50,6 +52,12 @@
   {/if}
   <dt>Environments</dt>
   <dd><EnvironmentLinks environments={recipe.environments} /></dd>
+  {#if others.length}
+    <dt>Also registered in</dt>
+    <dd>
+      <EnvironmentLinks page="recipes" environments={others.map(({ id, source }) => ({ id, name: source.name }))} />
+    </dd>
+  {/if}
   <dt>Template</dt>
   <dd><Value value={recipe.templatePath} /></dd>
   <dt>Kind</dt>
@@ -94,9 +102,9 @@
 <h2>Parameters</h2>
 <RecipeParameters {recipe} />
 
-<h2>Where it is used</h2>
+<h2>Where it is used{others.length ? ', in all of these environments' : ''}</h2>
 <NodeTable
   label="Resources"
-  nodes={usage(topology.nodes)(recipe)}
+  nodes={copies.flatMap(usage(topology.nodes))}
   empty="No resource that you may see uses this recipe."
 />

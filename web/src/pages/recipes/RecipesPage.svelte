@@ -5,7 +5,7 @@
   import Frame from '../catalog/Frame.svelte';
   import { live } from '../catalog/live.svelte.ts';
   import RecipeDetails from './RecipeDetails.svelte';
-  import { readRecipes, REGISTRATIONS } from './recipes.ts';
+  import { groupCopies, readRecipes, REGISTRATIONS } from './recipes.ts';
   import RecipeTable from './RecipeTable.svelte';
 
   const all = live((signal) => readRecipes(api, signal), REGISTRATIONS);
@@ -18,7 +18,7 @@
     <Frame title="Recipes" item={recipe ? `${recipe.name} for ${recipe.type}` : 'Recipe'}>
       <Loaded query={all}>
         {#if recipe}
-          <RecipeDetails {recipe} />
+          <RecipeDetails {recipe} copies={groupCopies(all.value!.recipes).find((group) => group.includes(recipe))!} />
         {:else}
           <p class="notice">This recipe is not registered, or you may not see it.</p>
         {/if}
