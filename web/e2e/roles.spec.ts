@@ -171,9 +171,9 @@ test('a GraphReader sees whether and when a database was backed up, but not why 
   await expect(row).toContainText(/Last backup: \d\d:\d\d/);
 
   await kubectl('patch', schedule, '-p', JSON.stringify({ spec: { suspend: true } }));
-  await row.getByRole('link', { name: 'Backup problem' }).click();
-  const backups = partsOf(page).section('Backups');
-  await expect(backups).toContainText(/Last good backup\s+\d\d:\d\d.*BackupStopped/s);
+  await expect(row).toContainText('The backups of orders have a problem');
+  await page.goto(`${server.url}/dashboard/?node=${ORDERS}`);
+  await expect(partsOf(page).panel).toContainText(/Last good backup\s+\d\d:\d\d.*BackupStopped/s);
   await expectAccessible(page);
   expect(responses()).not.toMatch(/suspend|postgresql-|100Gi/);
 });

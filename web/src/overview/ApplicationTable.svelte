@@ -50,6 +50,9 @@
             {#if backups?.lacking.length}<small class="muted">
                 No backup of {clip(backups.lacking.join(', '))}
               </small>{/if}
+            {#if backups?.failing.length}
+              <small class="warn">The backups of {clip(backups.failing.join(', '))} have a problem</small>
+            {/if}
             <Marks node={marksOf(application)} />
           </div>
           <Problems {problems} link={(id) => linkTo(application, id)} />

@@ -99,5 +99,5 @@ test('a last backup does not stand for a database that has none', () => {
     member('web', 'Ready'),
   ];
   const shop = applicationsOf(byKey([application('shop', 'Ready'), ...members])).get('/shop')!;
-  expect(backupsOf(shop)).toEqual({ oldest: '2027-01-02T03:00:00Z', lacking: ['ledger'] });
+  expect(backupsOf(shop)).toEqual({ oldest: '2027-01-02T03:00:00Z', lacking: ['ledger'], failing: [] });
 });

@@ -171,16 +171,22 @@ export function marksOf({ node, members, health, environment }: Application) {
   return { id: environment, health, plans, findings: members.flatMap(({ findings = [] }) => findings) };
 }
 
-/**
- * Returns the oldest among the last backups of an application, and the names of its databases that have none. It returns
- * nothing if no member has a backup or a schedule.
- */
-export function backupsOf({ members }: Application): { oldest?: string; lacking: string[] } | undefined {
+interface Backups {
+  /** The oldest among the last backups. */
+  oldest?: string;
+  /** The names of the databases without a backup, and of the outlines whose backups have a problem. */
+  lacking: string[];
+  failing: string[];
+}
+
+/** Sums up the backups of an application. It returns nothing if no member has a backup or a schedule. */
+export function backupsOf({ members }: Application): Backups | undefined {
   if (!members.some(({ backups }) => backups?.scheduled || backups?.lastBackup)) return undefined;
   const needsBackup = ({ layer, type, backups }: TopologyNode) =>
     backups?.scheduled || (layer === 'resource' && /Databases$/i.test(type));
   return {
     oldest: members.flatMap(({ backups }) => backups?.lastBackup ?? []).sort()[0],
     lacking: members.filter((n) => needsBackup(n) && !n.backups?.lastBackup).map(({ name }) => name),
+    failing: members.filter((n) => n.outline && n.backups?.problem).map(({ name }) => name),
   };
 }

@@ -13,7 +13,11 @@
 <p class="muted">
   You may see its names, its team, its edges and its health. Ask {node.team ? `team ${node.team}` : 'its owner'} for the rest.
 </p>
-{#if node.backups}<Backups status={node.backups} />{/if}
+{#if node.backups}
+  {const { problem, ...status } = $derived(node.backups)}
+  <Backups {status} />
+  {#if problem}<p class="warn">Its backups have the problem {problem.reason}. Its team can see why.</p>{/if}
+{/if}
 {#if node.layer !== 'environment' && node.id.startsWith(PLANE)}<Clients {node} />{/if}
 <Uses {node} />
 <Facts {node} />

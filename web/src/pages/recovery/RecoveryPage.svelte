@@ -15,6 +15,7 @@
   import Table from '../catalog/Table.svelte';
   import DeletedFacts from './DeletedFacts.svelte';
   import { DELETED, formatBytes } from './recovery.ts';
+  import DeletedFacts from './DeletedFacts.svelte';
 
   const deleted = live(
     (signal) => api.json<DeletedList>(DELETED, { signal }),
