@@ -32,9 +32,10 @@ test('an undeletion whose recipe fails says why', async ({ page, stack }) => {
   const host = await stack.radial('resource', 'create', ...cache, '-e', 'default', '-o', 'jsonpath={.properties.host}');
   const [set] = host.split('.');
   // The recipe's next run conflicts with this change of its StatefulSet.
-  const spec = { replicas: 0, persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
+  const spec = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
   await stack.kubectl('patch', `statefulset/${set}`, '-p', JSON.stringify({ spec }));
-  await stack.kubectl('delete', `pvc/data-${set}-0`);
+  await stack.kubectl('delete', `pvc/data-${set}-0`, '--wait=false');
+  await stack.kubectl('delete', `pod/${set}-0`);
 
   await page.goto('?page=recovery');
   const row = page.getByRole('row', { name: /contested/ });
