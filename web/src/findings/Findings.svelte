@@ -40,6 +40,8 @@
           <Action
             label="Acknowledge"
             question="Accept that {nameOf(subject.id)} goes on without its earlier data?"
+            id={subject.id}
+            verb="operate"
             run={() => acknowledge(finding)}
           >
             <p>This ends the warning and its alert. It deletes nothing.</p>
