@@ -13,7 +13,6 @@
   import { groupOf } from '../catalog/ids.ts';
   import { live } from '../catalog/live.svelte.ts';
   import Table from '../catalog/Table.svelte';
-  import DeletedFacts from './DeletedFacts.svelte';
   import { DELETED, formatBytes } from './recovery.ts';
   import DeletedFacts from './DeletedFacts.svelte';
 
