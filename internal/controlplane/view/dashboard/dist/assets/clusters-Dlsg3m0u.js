@@ -1,1 +1,0 @@
-import{B as e}from"./index-client-DkYjG9hj.js";var t=/\/System\.Resources\/clusters\/[^/]+$/i;function n(t,n){return t.list(`${e}/clusters`,{signal:n})}function r(e,t=Date.now()){let n=Math.floor((t-Date.parse(e))/36e5);if(n<1)return`less than an hour`;let[r,i]=n<24?[n,`hour`]:[Math.floor(n/24),`day`];return`${r} ${i}${r===1?``:`s`}`}export{r as n,n as r,t};

@@ -1,1 +1,0 @@
-import{B as e}from"./index-client-DkYjG9hj.js";import{N as t,d as n,ht as r}from"./index-CxJMV1nv.js";function i(i,a){return t(async t=>i()?r.json(`${e}/objects`,{query:{id:i()},signal:t}):void 0,()=>i()&&n.revisionOf(a()))}export{i as t};
