@@ -173,7 +173,7 @@ var defaultImage = contains(keptImage, ':${properties.?version ?? ''}') ? keptIm
 var wantedImage = empty(image) ? defaultImage : image
 var numbering = { firstMajor: 5, lastMinor: { '5': 7, '8': 4 } }
 var version = versionOf(wantedImage, numbering)
-var volumeProblem = imageProblem(wantedImage, writer, compatibility)
+var volumeProblem = trim('${imageProblem(wantedImage, writer, compatibility)} ${replicaProblem}')
 var compatibility Compatibility = {
   numbering: numbering
   oldest: version < 80100 ? 50700 : majorOf(version) == 8 ? 80000 : majorOf(version) == 9 ? 80400 : 90700
@@ -218,6 +218,12 @@ var ownerProblems = [
 resource earlierPeers 'core/ConfigMap@v1' existing = {
   metadata: { name: '${name}-peers' }
 }
+
+var keepsEarlierScripts = !empty(kept) && kept.?command != startCommand(product.shell)
+var replicaProblem = problemIf(
+  keepsEarlierScripts && replicas > int(earlierPeers.?data.?replicas ?? string(replicas)),
+  'The scripts of this server would give a new replica rounded FLOAT values: also set updateScripts, which restarts the servers.'
+)
 
 var unprivileged = isUnprivileged(unprivilegedOwner, ownerProblems, earlierServer, earlierRecord, earlierPeers)
 var suppliedPassword = properties.?password ?? ''
@@ -368,7 +374,7 @@ resource podsService 'core/Service@v1' = {
 var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
 var serverResources = empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
 var ownEnv = keptEnv(env, earlierServer, earlierRecord)
-var podInputs = { image: serverImage, env: ownEnv, rolloutEnv: rolloutEnv, placement: placement, resources: serverResources }
+var podInputs = { image: wantedImage, env: ownEnv, rolloutEnv: rolloutEnv, placement: placement, resources: serverResources }
 var kept = keptContainer(updateScripts, podInputs, earlierServer, earlierRecord)
 var peersEnv = peersVariables(name)
 var startEnv = [

@@ -47,7 +47,7 @@ func lastImage(set object?, record object?) string =>
   record.?data.?image ?? (isReady(set) || empty(variableOf(set, 'REPLICAS')) ? containerOf(set).?image ?? '' : '')
 
 func recordedDefault(set object?, record object?) string? =>
-  isRecovered(record) ? null : set.?metadata.?annotations[?'radapp.io/default-image']
+  isRecovered(record) ? null : set.?metadata.?annotations[?'radapp.io/initial-image']
 
 @export()
 @description('The image that a server has while the parameter image is empty. Only a new server gets the official one of this version.')
@@ -57,9 +57,9 @@ func defaultImageOf(official string, image string, set object?, record object?) 
 @export()
 @description('The annotations of the StatefulSet from which later runs and radial doctor learn about this one.')
 func runRecord(defaultImage string) object => {
-  // radapp.io/default-image holds the image that the server has while the parameter image is empty.
+  // radapp.io/initial-image holds the image that the server has while the parameter image is empty.
   //radial:annotation on StatefulSets of the bundled servers; by the recipe
-  'radapp.io/default-image': defaultImage
+  'radapp.io/initial-image': defaultImage
   // radapp.io/recipe-revision counts the releases that have mended an outage, a loss or a leak in the bundled recipes.
   //radial:annotation on StatefulSets of the bundled servers; by the recipe
   'radapp.io/recipe-revision': '1'

@@ -154,3 +154,19 @@ func TestAManualBackupRunsInThePodOfAnAdaptedRecipe(t *testing.T) {
 		}
 	}
 }
+
+func TestAReleasedMySQLGetsNoReplicaFromItsOwnScripts(t *testing.T) {
+	t.Parallel()
+	r := podtest.NewRecipe(t, "mysql", typeOf("mysql"), "db")
+	current := r.Template
+	r.Template, r.Status = releasedTemplate(t, "0.8.0", "mysql"), readyStatus
+	r.Deploy(nil, map[string]any{"replicas": 2})
+
+	r.Template = current
+	r.Deploy(nil, map[string]any{"replicas": 2})
+	if _, err := r.Try(nil, map[string]any{"replicas": 3}); !strings.Contains(fmt.Sprint(err), "also set updateScripts") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	r.Deploy(nil, map[string]any{"replicas": 3, "updateScripts": true})
+	r.Deploy(nil, map[string]any{"replicas": 4})
+}

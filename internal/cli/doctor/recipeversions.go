@@ -23,7 +23,7 @@ func describeEarlierVersion(environment string, r arm.EffectiveRecipe) string {
 		return fmt.Sprintf("%s is pinned to an earlier version, and so lacks mends: register it as %s, without the digest (%s)",
 			subject, following, versionsGuide)
 	case r.EarlierVersion:
-		return fmt.Sprintf("%s does not have this version's mends yet: see radial plan list, and %s (%s)",
+		return fmt.Sprintf("%s does not have this version's mends yet: approve its plan in radial plan list, or else see %s (%s)",
 			subject, status, versionsGuide)
 	case r.KeptResources > 0:
 		return fmt.Sprintf("%s has left %s on an earlier version, which lacks mends: %s says why (%s)",

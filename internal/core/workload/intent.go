@@ -38,7 +38,7 @@ var ignoredAnnotations = []string{
 	"radapp.io/identity", "radapp.io/protect", "radapp.io/configuration-hash", radapp.AnnotationOwner, radapp.AnnotationReadyTimeout,
 	"radapp.io/former-owner", "radapp.io/recovery-paused", "radapp.io/claim-size", "radapp.io/placement",
 	"radapp.io/delete-pvcs", "radapp.io/declared-replicas", "radapp.io/ancestry", AnnotationMoveTo,
-	"radapp.io/default-image", "radapp.io/recipe-revision",
+	"radapp.io/initial-image", "radapp.io/recipe-revision",
 }
 
 // Connection is one declared connection.
