@@ -6,7 +6,9 @@
   const { findings = [], unanswered = [] } = $derived(topology.marks);
 </script>
 
-{#if findings.length || unanswered.length}
+{#if !topology.marks.findings && !unanswered.length}
+  <p class="muted">What needs attention is not known yet.</p>
+{:else if findings.length || unanswered.length}
   <section aria-label="Needs attention">
     <h2>Needs attention</h2>
     {#each unanswered as { source, message }, i (i)}

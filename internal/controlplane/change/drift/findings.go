@@ -33,11 +33,11 @@ func (s API) Findings(ctx context.Context, q attention.Query) (found []arm.Findi
 }
 
 func findingOf(r core.Resource, report arm.DriftReport) arm.Finding {
-	command := "radial drift " + report.ID
+	command, undo := "radial drift "+report.ID, "radial drift repair "+report.ID
 	f := arm.Finding{
 		Subject: attention.SubjectOf(r), Reason: "Drifted", Severity: arm.SeverityWarning, Time: report.Detected,
 		Summary:  "it was changed outside Radial: " + report.Summary,
-		NextStep: "see the changes with `" + command + "`; then put them into your files, or undo them with `radial drift repair`",
+		NextStep: "see the changes with `" + command + "`; then put them into your files, or undo them with `" + undo + "`",
 		Command:  command,
 	}
 	f.Subject.Environment = report.Environment // The row of a stack does not have it.

@@ -1,1 +1,0 @@
-import{B as e}from"./index-client-DArZIKfI.js";import{N as t,_t as n,d as r}from"./index-CbqZbr2e.js";function i(i,a){return t(async t=>i()?n.json(`${e}/objects`,{query:{id:i()},signal:t}):void 0,()=>i()&&r.revisionOf(a()))}export{i as t};
