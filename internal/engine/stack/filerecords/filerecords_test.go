@@ -64,7 +64,7 @@ func TestOpenReplaysLogOfKilledProcess(t *testing.T) {
 	if _, err := killed.log.WriteString(`{"stack":"`); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(killed.log.Close(), unlock(killed.lock)); err != nil {
+	if err := errors.Join(killed.log.Close(), killed.lock.Unlock()); err != nil {
 		t.Fatal(err)
 	}
 	for _, id := range []core.ID{other, shop} {
