@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/text/jsonvalue"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Outline describes the top level of a schema.
@@ -40,8 +40,8 @@ var (
 
 // Read returns the outline of a schema. ok is false if raw is not a JSON object.
 func Read(raw json.RawMessage) (o Outline, ok bool) {
-	root, err := jsonvalue.Decode(raw)
-	if err != nil || root == nil {
+	var root map[string]any
+	if document.Unmarshal(raw, &root) != nil || root == nil {
 		return o, false
 	}
 	return Outline{root: root}.Of(root), true
