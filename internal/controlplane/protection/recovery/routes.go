@@ -119,8 +119,11 @@ func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error 
 // checkApproval refuses a purge in an environment with approval to all but its Owners. Whoever approved the deletion was told that
 // it can be undone.
 func (s *Service) checkApproval(ctx context.Context, st permission.Rights, r *record.Record) error {
+	if st.Governs {
+		return nil
+	}
 	policies, err := s.o.Plans.Policies(ctx)
-	if err == nil && !st.Governs && policies.Concern(r.Environment.ID) {
+	if err == nil && policies.Concern(r.Environment.ID) {
 		return core.Errorf(core.CodeForbidden, "environment %s requires approval, so only its Owners may purge data", r.Environment.ID.Name())
 	}
 	return err
