@@ -77,7 +77,7 @@ func TestAFailureNamesItsCauseOnce(t *testing.T) {
 func TestAFailureHasTheMessageOfAnApprovalOnceAndInShortLines(t *testing.T) {
 	message := "the change waits for the approval of plan 1, because it" + strings.Repeat(" deletes data,", 20) + " and more"
 	e := arm.Explanation{Chain: []arm.Cause{
-		{Kind: "Application", Name: "shop", Message: "its health is Failed: db is Failed: " + message},
+		{Kind: "Application", Name: "shop", Reason: "MemberNotReady", Message: "its health is Failed: db is Failed: " + message},
 		{Kind: "Recipe", Namespace: "shop", Name: "db", Reason: "WaitingForApproval", Message: message},
 	}}
 
