@@ -300,7 +300,9 @@ func failure(title, reason string, e arm.Explanation) error {
 	}
 
 	// The message of an approval is long, and the chain has it too.
-	isApproval := func(c arm.Cause) bool { return c.Reason == radapp.ReasonWaitingForApproval && strings.Contains(text, c.Message) }
+	isApproval := func(c arm.Cause) bool {
+		return c.Reason == radapp.ReasonWaitingForApproval && strings.Contains(text, c.Message)
+	}
 	if i := slices.IndexFunc(e.Chain, isApproval); i >= 0 {
 		message := e.Chain[i].Message
 		reason = strings.Replace(reason, message, "its change waits for approval", 1)
