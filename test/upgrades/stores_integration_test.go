@@ -87,6 +87,15 @@ var stalePlan = regexp.MustCompile(`^\.state was (Ready|Approved), and is Stale$
 // emptyStorage matches the parameter that the migration takes from the registrations of a cluster without a default StorageClass.
 var emptyStorage = regexp.MustCompile(`\.parameters(\.storage was | was map\[storage:\]), and is <nil>$`)
 
+// pinnedRecipe matches a built-in recipe's path with a digest, and the path that it has today.
+var pinnedRecipe = regexp.MustCompile(`\.templatePath was (builtin:[a-z0-9]+)@sha256:[0-9a-f]{64}, and is (.*)$`)
+
+// lostItsDigest reports whether a difference is what the migration does to a registration that a release has pinned by itself.
+func lostItsDigest(difference string) bool {
+	paths := pinnedRecipe.FindStringSubmatch(difference)
+	return paths != nil && paths[1] == paths[2]
+}
+
 // wantResponses repeats recorded requests. A response may have gained fields, but none may be missing or differ.
 func (i installation) wantResponses(responses map[string]json.RawMessage) {
 	for _, request := range slices.Sorted(maps.Keys(responses)) {
@@ -96,7 +105,7 @@ func (i installation) wantResponses(responses map[string]json.RawMessage) {
 		check(i.t, json.Unmarshal([]byte(i.want("", method, target, "")), &now))
 		for _, difference := range differences("", released, now) {
 			isMigrated := !i.since("0.4.0") && (stalePlan.MatchString(difference) || emptyStorage.MatchString(difference))
-			if !isMigrated && !derived.MatchString(difference) {
+			if !isMigrated && !lostItsDigest(difference) && !derived.MatchString(difference) {
 				i.t.Errorf("%s: %s", request, difference)
 			}
 		}
