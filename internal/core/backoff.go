@@ -26,7 +26,10 @@ func (b Backoff) Retry(ctx context.Context, attempt func() error, again func(err
 		if last = attempt(); last == nil {
 			return none, nil
 		}
-		if ctx.Err() != nil || !again(last) {
+		if ctx.Err() != nil {
+			return none, backoff.Permanent(last)
+		}
+		if !again(last) {
 			return none, backoff.Permanent(last)
 		}
 		return none, last

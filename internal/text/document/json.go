@@ -39,12 +39,12 @@ func (c *checker) document(shape reflect.Type) error {
 	err := c.value(shape, 0)
 	end := int(c.tokens.InputOffset())
 	rest := c.next(end)
-	if err == nil && rest < len(c.text) && (string(bytes.TrimSpace(c.text[rest:])) != "---" || c.text[rest-1] != '\n') {
-		c.malformed, err = true, errorAt(c.text, rest, trailingText)
-	}
 	if err == nil {
-		c.text = c.text[:end]
-		return nil
+		if rest >= len(c.text) || string(bytes.TrimSpace(c.text[rest:])) == "---" && c.text[rest-1] == '\n' {
+			c.text = c.text[:end]
+			return nil
+		}
+		c.malformed, err = true, errorAt(c.text, rest, trailingText)
 	}
 
 	if c.malformed {
@@ -132,12 +132,15 @@ func (c *checker) value(shape reflect.Type, depth int) *Error {
 	}
 
 	text, start, err := c.scalar()
-	if err == nil && !c.file && text.Kind() == '0' {
+	if err != nil {
+		return err
+	}
+	if !c.file && text.Kind() == '0' {
 		if _, err := strconv.ParseFloat(string(text), 64); err != nil {
 			return errorAt(c.text, start, "the number is too large (the limit is about 1.8e308); write it as a string")
 		}
 	}
-	return err
+	return nil
 }
 
 // scalar reads a key, or a value that has no members. It returns that part of the text, and its position.

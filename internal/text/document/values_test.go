@@ -43,7 +43,8 @@ func FuzzUnmarshalMatchesTheDecodersOfGoAndKubernetes(f *testing.F) {
 func TestUnmarshalFillsWhatAnInterfacePointsTo(t *testing.T) {
 	var inner struct{ N any }
 	outer := struct{ Value any }{&inner}
-	if err := Unmarshal([]byte(`{"value":{"n":9007199254740993}}`), &outer); inner.N != json.Number("9007199254740993") {
+	err := Unmarshal([]byte(`{"value":{"n":9007199254740993}}`), &outer)
+	if inner.N != json.Number("9007199254740993") {
 		t.Errorf("got %#v, %v", outer, err)
 	}
 }

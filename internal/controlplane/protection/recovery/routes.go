@@ -123,10 +123,13 @@ func (s *Service) checkApproval(ctx context.Context, st permission.Rights, r *re
 		return nil
 	}
 	policies, err := s.o.Plans.Policies(ctx)
-	if err == nil && policies.Concern(r.Environment.ID) {
+	if err != nil {
+		return err
+	}
+	if policies.Concern(r.Environment.ID) {
 		return core.Errorf(core.CodeForbidden, "environment %s requires approval, so only its Owners may purge data", r.Environment.ID.Name())
 	}
-	return err
+	return nil
 }
 
 // serveUndelete starts the operation that brings an entry back. It has the rights of the caller, as if she had written the resource.
