@@ -40,7 +40,7 @@ func (c *checker) document(shape reflect.Type) error {
 	end := int(c.tokens.InputOffset())
 	rest := c.next(end)
 	if err == nil {
-		if rest >= len(c.text) || string(bytes.TrimSpace(c.text[rest:])) == "---" && c.text[rest-1] == '\n' {
+		if rest >= len(c.text) || (string(bytes.TrimSpace(c.text[rest:])) == "---" && c.text[rest-1] == '\n') {
 			c.text = c.text[:end]
 			return nil
 		}
