@@ -12,7 +12,7 @@ import (
 )
 
 // guesses maps what users of kubectl, Helm, gh and Flux type after radial to the commands that do it. No guess is accepted as a command,
-// so that each command has one spelling. The key -n stands for the flag --namespace.
+// so that each command has one spelling. The key -n means the flag --namespace.
 var guesses = map[string][]string{
 	"get recipe":      {"kubectl get recipes"},
 	"get recipes":     {"kubectl get recipes"},

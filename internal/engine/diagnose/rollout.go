@@ -27,7 +27,7 @@ func (q *inquiry) addRollout(ctx context.Context, e *arm.Explanation, first *lin
 	if e.Rollout, err = q.askForRollout(ctx, r.ID); err != nil {
 		q.skip("the rollout of its recipe: " + err.Error())
 	}
-	if e.Rollout != nil && first.root().rollout == nil { // Otherwise the delegate has told of it.
+	if e.Rollout != nil && first.root().rollout == nil { // Otherwise the delegate has reported it.
 		strands := core.State(core.StringAt(r.Properties, "provisioningState")) != core.StateSucceeded
 		next := withUndo(advice{e.NextStep, e.Commands}, *e.Rollout, r.Name, strands)
 		e.NextStep, e.Commands = next.text, next.commands

@@ -81,7 +81,7 @@ func ownRegistrations(recipeSet core.Resource) map[string]Definition {
 	return all
 }
 
-// runBy returns the definition with the template that a resource runs. The zero ID stands for a new resource.
+// runBy returns the definition with the template that a resource runs. The zero ID means a new resource.
 func (d Definition) runBy(id core.ID) Definition {
 	if recipes.Follows(d.Path) {
 		d.Path = cmp.Or(d.version.PathOf(id), recipes.Pinned(d.Path))

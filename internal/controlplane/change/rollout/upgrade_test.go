@@ -164,7 +164,7 @@ func (i *installation) await(state string, revisionAfter int) (r arm.Rollout) {
 	return r
 }
 
-// want checks the template that each resource has last run. An upper-case name stands for the current one.
+// want checks the template that each resource has last run. An upper-case name means the current one.
 func (i *installation) want(names string) {
 	i.Helper()
 	for _, letter := range strings.Split(names, "") {
