@@ -80,13 +80,13 @@ func TestResourceShowsTheImagesThatItsWorkloadRuns(t *testing.T) {
 		v.await("the images "+want, func() bool { return fmt.Sprint(v.node(web).Images) == want })
 	}
 	c.kubectl("", "rollout", "status", "deployment/web")
-	awaitImages("[{main registry.invalid/web []}]")
+	awaitImages("[{main registry.invalid/web false []}]")
 
 	c.kubectl("", "rollout", "pause", "deployment/web")
 	c.kubectl("", "set", "image", "deployment/web", "main=registry.invalid/web:2")
-	awaitImages("[{main registry.invalid/web:2 [registry.invalid/web]}]")
+	awaitImages("[{main registry.invalid/web:2 false [registry.invalid/web]}]")
 	c.kubectl("", "rollout", "resume", "deployment/web")
-	awaitImages("[{main registry.invalid/web:2 []}]")
+	awaitImages("[{main registry.invalid/web:2 false []}]")
 	if n := v.node(lister); n.ID == "" || n.Images != nil {
 		t.Errorf("got %+v, want no images for a resource that only lists the workload", n)
 	}
