@@ -2,7 +2,6 @@ package migration
 
 import (
 	"context"
-	"slices"
 
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/core"
@@ -22,15 +21,18 @@ func (p *pass) unpin(ctx context.Context, converted []store.Record, found candid
 		return converted, nil
 	}
 
-	isSame := func(a store.Record) func(store.Record) bool {
-		return func(b store.Record) bool { return a.Resource.Resource.ID.Equal(b.Resource.Resource.ID) }
+	keyOf := func(r store.Record) string { return r.Resource.Resource.ID.Key() }
+	positions := make(map[string]int, len(converted))
+	for i, r := range converted {
+		positions[keyOf(r)] = i
 	}
+
 	unpinned, err := p.changedBy(ctx, found.recipeSets, func(ctx context.Context, r store.Record) (_ bool, err error) {
 		recipeSet := &r.Resource.Resource
 		if found.declared[recipeSet.ID.Key()] {
 			return false, nil
 		}
-		if i := slices.IndexFunc(converted, isSame(r)); i >= 0 {
+		if i, isConverted := positions[keyOf(r)]; isConverted {
 			*recipeSet = converted[i].Resource.Resource
 		} else if *recipeSet, _, err = p.Store.Get(ctx, recipeSet.ID); err != nil { // Another conversion may have changed it.
 			return false, err
@@ -38,8 +40,14 @@ func (p *pass) unpin(ctx context.Context, converted []store.Record, found candid
 		return dropDigests(recipeSet)
 	})
 
-	others := slices.DeleteFunc(converted, func(r store.Record) bool { return slices.ContainsFunc(unpinned, isSame(r)) })
-	return append(others, unpinned...), err
+	for _, r := range unpinned {
+		if i, isConverted := positions[keyOf(r)]; isConverted {
+			converted[i] = r
+		} else {
+			converted = append(converted, r)
+		}
+	}
+	return converted, err
 }
 
 func dropDigests(recipeSet *core.Resource) (changed bool, _ error) {
