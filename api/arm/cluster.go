@@ -21,6 +21,9 @@ type Cluster struct {
 	// the server issues its own certificates.
 	JoinToken string `json:"joinToken,omitempty"`
 	CABundle  string `json:"caBundle,omitempty"`
+	// Chart is set only in that response, and only if the server was installed from a release. It is the published chart with
+	// its version as the tag.
+	Chart string `json:"chart,omitempty"`
 }
 
 // ClusterHeartbeat is the periodic request of a member cluster's controller.

@@ -38,6 +38,7 @@ type options struct {
 	retainClaims       []string
 	kubeconfig         string
 	cluster            string
+	memberChart        string
 	defaultEnvironment bool
 	defaultGroup       bool
 	keepData           bool
@@ -143,6 +144,8 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 		"give a new store the default environment with the bundled recipes, unless --store-mark shows an earlier installation")
 	f.BoolVar(&c.keepData, "keep-data", true,
 		"let no edit destroy data; false turns that rule off in each new environment that does not say otherwise")
+	f.StringVar(&c.memberChart, "member-chart", "",
+		"`reference` of the chart that radial cluster register prints, as oci://HOST/PATH:VERSION; a release's chart sets it to itself")
 	f.StringSliceVar(&c.members, "member-cluster", nil,
 		"additional cluster that templates may target, as `name=file` with its kubeconfig; may be repeated")
 	f.DurationVar(&c.clusterTimeout, "cluster-timeout", relay.DefaultTimeout,

@@ -191,7 +191,7 @@ func (p *components) openServer(ctx context.Context) error {
 		HealthOnly:  !c.api, NoWorkers: !c.workers, Metrics: metrics, Probes: p.monitoring.probes,
 		Log: p.log, Workers: c.maxOperations, Lease: c.lease, Deadline: c.deadline, Keys: c.key.rotationOptions(),
 		Installation: p.installation, RecipeDeadline: c.recipeDeadline, OperationRetention: c.operationRetention,
-		StoreAddress: c.storeAddress.Absolute(), StoreMark: c.storeMark, KeepDataOff: !c.keepData,
+		StoreAddress: c.storeAddress.Absolute(), StoreMark: c.storeMark, KeepDataOff: !c.keepData, MemberChart: c.memberChart,
 		AuditRetention: c.auditRetention, NoFastTakeover: !c.fastTakeover, SandboxMissing: c.checkSandbox(p.log, sandbox.Check()),
 	}
 	o.Credentials, o.Deployments.Clouds, o.RecoveryWindow = credentials, credentials.ForCaller, c.recoveryWindow

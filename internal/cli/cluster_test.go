@@ -26,7 +26,8 @@ func newAuthenticatedSession(t *testing.T, cluster *ankkatest.Env) (s *session, 
 	clustertest.WriteKubeconfig(t, kubeconfig, cluster.Config)
 	s.configure = append(s.configure, func(server *exec.Cmd) {
 		server.Args = append(server.Args, "--developer-mode=false", "--kubeconfig", kubeconfig, "--metrics-listen", "0",
-			"--tls-self-made", filepath.Join(s.dir, "tls"), "--roots", "serviceAccount:"+namespace+"/root")
+			"--tls-self-made", filepath.Join(s.dir, "tls"), "--roots", "serviceAccount:"+namespace+"/root",
+			"--member-chart", "oci://registry.example.com/charts/radial:1.2.3")
 		server.Env = append(os.Environ(), "ANKKA_CLOUD_PROVIDER=gcp", "ANKKA_CLOUD_ACCOUNT=acme", "ANKKA_CLOUD_LOCATION=eu",
 			"ANKKA_CLOUD_KMS_KEY=", "ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND=2m", "ANKKA_CLOUD_ROTATION_GRACE=1h", "ANKKA_OBJECT_STORAGE=cloud",
 			"ANKKA_PROJECT_SECRETS=cluster", "ANKKA_BACKUPS=none", "ANKKA_KEYRING=local", "ANKKA_OBJECT_STORAGE_NAME_PREFIX=acme")
@@ -50,7 +51,9 @@ func TestServicesClustersAndWorkloadsAreWatchedAndCompleted(t *testing.T) {
 	s, namespace := newAuthenticatedSession(t, cluster)
 	clusters := s.start("cluster list -w")
 	clusters.err.await("no registered clusters")
-	s.run("cluster register east")
+	if out := s.run("cluster register east"); !strings.Contains(out, "radial 'oci://registry.example.com/charts/radial' --version '1.2.3' ") {
+		t.Errorf("the command does not name the server's chart:\n%s", out)
+	}
 	clusters.out.await(`^east +Pending`)
 
 	s.write("web.yaml", "name: web\nservice:\n  image: registry.example.com/web:1\n")

@@ -44,7 +44,8 @@ func (s *Server) addRoutes(apis ...func(auth.AddRoute)) {
 func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcetype.Manifests, keys *seal.KeyRotator) []func(auth.AddRoute) {
 	o := s.o
 	clusters := &membership.API{
-		Store: o.Store, OwnCluster: o.Deployments.Base.Cluster, IsUnknown: s.isClusterUnknown, CABundle: o.CABundle, Now: o.Now,
+		Store: o.Store, OwnCluster: o.Deployments.Base.Cluster, IsUnknown: s.isClusterUnknown, Now: o.Now,
+		CABundle: o.CABundle, Chart: o.MemberChart,
 	}
 	objects := &inspect.Service{
 		Store: o.Store, Topology: s.topology, Connect: s.connectCluster, Confine: o.Deployments.Confine, RetentionOf: s.provider.RetentionOf,

@@ -78,6 +78,8 @@ type Options struct {
 	Auth *auth.Authorizer
 	// CABundle returns the CAs of the server's generated certificates, for member clusters. It may be nil.
 	CABundle func() []byte
+	// MemberChart is the published chart that member clusters install, with its version as the tag. It may be empty.
+	MemberChart string
 	// ExtraRoutes are additional routes, keyed by pattern. The patterns must not overlap.
 	ExtraRoutes map[string]auth.Methods
 	// Loopback enables developer mode. The Host and Origin headers of every request are checked, so that

@@ -62,7 +62,8 @@ func TestPublishedReleaseIsSigned(t *testing.T) {
 	helm := proctest.Program(t, "helm")
 	manifests := p.must(t, helm, "template", "radial", "oci://"+p.registry+"/charts/radial", "--version", version, "--plain-http",
 		"--namespace", "radial-system")
-	wantText(t, "the published chart", manifests, "image: "+p.registry+"/radial-server:"+version)
+	wantText(t, "the published chart", manifests, "image: "+p.registry+"/radial-server:"+version,
+		"memberChart: oci://"+p.registry+"/charts/radial:"+version+"\n")
 	files(p.out).wantOnlyRegistry(t, p.registry)
 	for _, name := range []string{"install.sh", "radial.yaml"} {
 		wantText(t, name, string(read(t, p.out, name)), sha256Of(read(t, p.out, archiveName("linux-amd64"))))

@@ -48,6 +48,8 @@ func TestStrangerInstallsTheRehearsedRelease(t *testing.T) {
 		s.runExample()
 		s.signIn()
 		s.run("radial doctor -A --strict", "No problems found.")
+		s.run("radial cluster register east --url https://radial.example.com",
+			"radial 'oci://"+r.registry+"/charts/radial' --version '"+r.version+"' ")
 	})
 	t.Run("with Terraform and a provider", func(t *testing.T) {
 		s := s.withCluster(t)

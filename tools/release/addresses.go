@@ -20,8 +20,13 @@ const (
 // exampleImages are the lines with which an example's values name the images that its reader has built.
 const exampleImages = "  registry: registry.example.com/radial\n  tag: dev\n"
 
-// downloadsAnnotation begins the annotation of a released chart, from which its notes take the address of install.sh.
-const downloadsAnnotation = "annotations:\n  radapp.io/downloads: "
+// These begin the annotations of a released chart.
+const (
+	// chartAnnotation has the chart's own address, which its server gives to member clusters.
+	chartAnnotation = "  radapp.io/chart: "
+	// downloadsAnnotation has the address of install.sh, for the chart's notes.
+	downloadsAnnotation = "  radapp.io/downloads: "
+)
 
 var (
 	// plainURL matches the addresses that are safe between single quotes in a shell script, and have no credentials.
@@ -101,6 +106,8 @@ func (r *release) rewrite(name, text string) string {
 	if name == chartDir+"/Chart.yaml" {
 		text = chartVersion.ReplaceAllString(text, "$1: "+r.version)
 		text = strings.ReplaceAll(text, sourceRepository, r.repository)
+		text += "annotations:\n"
+		text += fmt.Sprintln(chartAnnotation + "oci://" + sourceRegistry + "/" + chartDir)
 		text += fmt.Sprintln(downloadsAnnotation + r.baseURL)
 	} else {
 		// Without a path, the address names the Go module, which has one name under every owner.

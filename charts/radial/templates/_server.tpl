@@ -31,6 +31,7 @@
 {{- end -}}
 {{- $_ := set $config "extensions" $list -}}
 {{- end -}}
+{{- with index .Chart.Annotations "radapp.io/chart" }}{{ $_ := set $config "memberChart" (printf "%s:%s" . $.Chart.Version) }}{{ end -}}
 {{- with .Values.server.memberClusters -}}
 {{- $list := list -}}
 {{- range . }}{{ $list = append $list (printf "%s=/etc/radial/clusters/%s/kubeconfig" .name .name) }}{{ end -}}

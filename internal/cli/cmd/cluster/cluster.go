@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -86,7 +87,8 @@ works once and expires after 24 hours. The controller exchanges it for a credent
 		}),
 	}
 	c.Flags().StringVar(&o.url, "url", "", "URL at which the cluster reaches the server (default: the URL that this command uses)")
-	c.Flags().StringVar(&o.chart, "chart", "charts/radial", "path or reference of Radial's Helm chart")
+	c.Flags().StringVar(&o.chart, "chart", "",
+		"path or reference of Radial's Helm chart (default: the server's release, or else charts/radial)")
 	c.Flags().StringVar(&o.caFile, "ca-file", "", "file with the CA of the certificate at that URL (default: the server's generated CA)")
 	c.Flags().BoolVar(&o.publicCA, "public-ca", false, "verify that URL with the system's CAs, as for a proxy with a public certificate")
 	c.Flags().BoolVar(&o.replace, "replace", false, "revoke the current credential, so that a rebuilt or restored cluster can take the name")
@@ -117,9 +119,9 @@ func (o joinOptions) register(ctx context.Context, cp *cmdutil.ControlPlane, nam
 	if ca == nil && !o.publicCA {
 		ca = []byte(m.CABundle)
 	}
-	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 	command := strings.Join([]string{
-		"helm upgrade --install radial " + quote(o.chart) + " --namespace " + installation.Namespace + " --create-namespace",
+		"helm upgrade --install radial " + chartArguments(cmp.Or(o.chart, m.Chart, "charts/radial")),
+		"--namespace " + installation.Namespace + " --create-namespace",
 		"--reset-then-reuse-values --set server.enabled=false --set-string cluster=" + name,
 		"--set-literal " + quote("controller.server.url="+server),
 		"--set-literal " + quote("controller.server.joinToken="+m.JoinToken),
@@ -134,6 +136,19 @@ func (o joinOptions) register(ctx context.Context, cp *cmdutil.ControlPlane, nam
 		Command string `json:"command"`
 	}{m, command}})
 }
+
+// chartArguments returns the arguments that name a chart to Helm. The tag of an OCI reference becomes --version, which every Helm accepts.
+func chartArguments(chart string) string {
+	dir, name := path.Split(chart)
+	name, version, hasTag := strings.Cut(name, ":")
+	if !strings.HasPrefix(dir, "oci://") || !hasTag || strings.Contains(chart, "@") {
+		return quote(chart)
+	}
+	return quote(dir+name) + " --version " + quote(version)
+}
+
+// quote makes a text one word of a shell.
+func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 // clusterHints makes --watch notice that a cluster became Disconnected or Expired. Those states come with time and not
 // with a write. A connected cluster writes a heartbeat more often than this.

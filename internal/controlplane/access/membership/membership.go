@@ -34,7 +34,9 @@ type API struct {
 	IsUnknown func(ctx context.Context, cluster string) bool
 	// CABundle returns the CAs of the server's generated certificates. It may be nil.
 	CABundle func() []byte
-	Now      func() time.Time
+	// Chart is [arm.Cluster].Chart.
+	Chart string
+	Now   func() time.Time
 }
 
 // Register registers a cluster and responds with its join token. A cluster that has joined is replaced only with
@@ -63,7 +65,7 @@ func (a *API) Register(w http.ResponseWriter, r *armhttp.Request) error {
 			return err
 		}
 		out := a.describe(m)
-		out.JoinToken, out.CABundle = token, a.bundle()
+		out.JoinToken, out.CABundle, out.Chart = token, a.bundle(), a.Chart
 		w.Header().Set("Cache-Control", "no-store")
 		return armhttp.WriteJSON(w, http.StatusOK, out)
 	})
