@@ -29,6 +29,9 @@ const (
 	expiryMargin = 500 * time.Millisecond
 	// eventDelay is how long a watch collects further events after its first.
 	eventDelay = 5 * time.Millisecond
+	// deliveryTimeout is how long an answer may be refused before an error replaces it. Only a long round lasts that long, and its
+	// server would not notice an answer that a proxy rejects.
+	deliveryTimeout = 45 * time.Second
 )
 
 var retryBackoff = core.Backoff{Initial: 50 * time.Millisecond, Max: 3 * time.Second}
@@ -101,8 +104,17 @@ func (a *Agent) serve(ctx context.Context, watches *sessions, call arm.Call, exp
 	} else if err != nil {
 		answer = arm.CallAnswer{Error: err.Error()}
 	}
+	a.deliver(ctx, call, answer)
+}
+
+// deliver sends the answer to a call until the server accepts it or ctx is done.
+func (a *Agent) deliver(ctx context.Context, call arm.Call, answer arm.CallAnswer) {
 	var warning sync.Once
+	started := time.Now()
 	_ = retryBackoff.Retry(ctx, func() error { return a.server.AnswerCall(ctx, a.cluster, call.ID, answer) }, func(err error) bool {
+		if time.Since(started) > deliveryTimeout {
+			answer = arm.CallAnswer{Error: "it cannot deliver its answer: see the log of radial-controller there"}
+		}
 		warning.Do(func() {
 			a.log.Warn("cannot answer a call of the server; will retry", "call", call.ID, "error", err.Error())
 		})

@@ -75,17 +75,24 @@ func (all *sessions) run(ctx context.Context, call arm.Call) (arm.CallAnswer, er
 	defer supersede(nil)
 	s, report := all.begin(round, supersede)
 	if report == nil {
-		wait := multiplex.Wait
-		if len(round.Open) > 0 {
-			wait = openWait
-		}
 		deadline, _ := ctx.Deadline()
-		all.await(ctx, s, min(wait, time.Until(deadline)*2/3))
+		all.await(ctx, s, min(waitOf(round), time.Until(deadline)*2/3))
 		if report = all.report(ctx, s); report == nil {
 			return arm.CallAnswer{}, errSuperseded
 		}
 	}
 	return arm.CallAnswer{Status: http.StatusOK, ContentType: multiplex.MediaType, Body: report.Encode()}, nil
+}
+
+// waitOf returns how long a round waits for an event.
+func waitOf(round multiplex.Round) time.Duration {
+	switch {
+	case len(round.Open) > 0:
+		return openWait
+	case round.Long:
+		return multiplex.LongWait
+	}
+	return multiplex.Wait
 }
 
 // begin applies a round to its session. It returns a report if the round need not wait.
@@ -105,7 +112,7 @@ func (all *sessions) begin(round multiplex.Round, supersede context.CancelCauseF
 	}
 	s.supersede(errSuperseded)
 	s.round, s.supersede = round.Number, supersede
-	s.expiry.Reset(sessionLifetime)
+	s.expiry.Reset(waitOf(round) + sessionLifetime)
 	for _, request := range round.Open {
 		if request.ID > s.lastID {
 			s.lastID, s.watches[request.ID] = request.ID, all.startWatch(s, request)
@@ -161,6 +168,7 @@ func (all *sessions) report(ctx context.Context, s *session) *multiplex.Report {
 		return nil
 	}
 	s.sent, s.news = &multiplex.Report{Receipt: rand.Text()}, make(chan struct{})
+	s.expiry.Reset(sessionLifetime)
 	left := maxReportBytes
 	for id, w := range s.watches {
 		if w.unsent != nil && left > 0 && len(s.sent.Parts) < multiplex.MaxParts {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/multiplex"
 )
 
@@ -25,6 +26,8 @@ const (
 	// requestSeconds is the least time for which one request watches, and half of the most. An API server checks permissions only
 	// when a request begins.
 	requestSeconds = 150
+	// recheckInterval is the time between two requests whose response the server knows.
+	recheckInterval = 15 * time.Second
 )
 
 // watch is one watch of a session.
@@ -43,7 +46,11 @@ func (all *sessions) startWatch(s *session, request multiplex.Watch) *watch {
 	w := &watch{all: all, session: s, id: request.ID, stop: stop, taken: make(chan struct{}, 1)}
 	all.running.Go(func() {
 		defer stop()
-		w.run(ctx, request)
+		if request.Known != nil {
+			w.awaitOtherResponse(ctx, request)
+		} else {
+			w.run(ctx, request)
+		}
 		w.add(true, func(p *multiplex.Part) { p.End = true })
 	})
 	return w
@@ -80,6 +87,39 @@ func (w *watch) run(ctx context.Context, request multiplex.Watch) {
 		}
 		query.Set("resourceVersion", version)
 	}
+}
+
+// awaitOtherResponse repeats a request until its response is not the one that the server knows. The server itself could repeat it only
+// with calls, which are writes to the store.
+func (w *watch) awaitOtherResponse(ctx context.Context, request multiplex.Watch) {
+	for core.Sleep(ctx, recheckInterval) == nil {
+		same, err := w.getsKnownResponse(ctx, request)
+		if err != nil {
+			return // The server's next request learns the reason.
+		}
+		if !same {
+			return
+		}
+	}
+}
+
+func (w *watch) getsKnownResponse(ctx context.Context, request multiplex.Watch) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, recheckInterval)
+	defer cancel()
+	response, err := w.open(ctx, arm.Call{Method: http.MethodGet, URI: request.URI, Accept: request.Accept})
+	if err != nil {
+		return false, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != request.Known.Status {
+		return false, nil
+	}
+
+	body, err := io.ReadAll(io.LimitReader(response.Body, arm.MaxCallBytes))
+	if err != nil {
+		return false, err
+	}
+	return response.StatusCode != http.StatusOK || multiplex.HashOf(body) == request.Known.Hash, nil
 }
 
 // open sends a request. It occupies a slot for at most a second, so that an API that hangs does not hold up the others.

@@ -107,7 +107,15 @@ type run[T metav1.Object] struct {
 	// retries counts the attempts since a watch last worked, and last is the failure of the previous one, if any.
 	retries int
 	last    Failure
+	// rechecks is true if the next attempt is a recheck; see [IsRecheck].
+	rechecks bool
 }
+
+type recheckKey struct{}
+
+// IsRecheck reports whether a request only checks again for a kind or a permission that has been missing for a while. Its transport may
+// answer with a refusal or a discovery document that is some seconds old.
+func IsRecheck(ctx context.Context) bool { return ctx.Value(recheckKey{}) != nil }
 
 // Run returns nil after [ErrDone], and otherwise the error of Failed or the cause of ctx.
 func (l Loop[T]) Run(ctx context.Context) error {
@@ -141,6 +149,8 @@ func (r *run[T]) pause(ctx context.Context) error {
 		backoff = defaultBackoff[r.last.Reason]
 	}
 	delay, wake := backoff.Delay(r.retries), r.Wake
+	isMissing := r.last.Reason == Forbidden || r.last.Reason == NotServed
+	r.rechecks = isMissing && delay >= backoff.Max
 	switch r.last.Reason {
 	case Forbidden: // All loops try again at the same moments, so that they share the calls to a registered cluster.
 		delay = time.Until(time.Now().Truncate(delay).Add(delay))
@@ -151,6 +161,7 @@ func (r *run[T]) pause(ctx context.Context) error {
 	case <-time.After(delay):
 	case <-wake:
 		r.retries = -1 // The backoff starts again, because an API server serves a new kind only a moment after its CRD.
+		r.rechecks = false
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -161,14 +172,19 @@ func (r *run[T]) pause(ctx context.Context) error {
 func (r *run[T]) attempt(ctx context.Context) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	opening := ctx
+	if r.rechecks {
+		opening = context.WithValue(ctx, recheckKey{}, true)
+	}
+
 	if r.last.Reason == Forbidden {
-		if err := r.probe(ctx); apierrors.IsForbidden(err) {
+		if err := r.probe(opening); apierrors.IsForbidden(err) {
 			return err
 		}
 	}
 	var version string
 	if r.List != nil {
-		if version, err = r.List(ctx); err != nil {
+		if version, err = r.List(opening); err != nil {
 			return err
 		}
 	}

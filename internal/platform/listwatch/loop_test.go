@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/task"
 )
 
@@ -213,4 +214,33 @@ func TestSignalsReachAnOpenWatchAndContextsEndWithTheirAttempt(t *testing.T) {
 			t.Errorf("got %v and a context with the error %v, want no error and a context that has ended", err, contexts[0].Err())
 		}
 	})
+}
+
+func TestOnlyRetriesAtTheSlowestPaceAreRechecks(t *testing.T) {
+	for err, want := range map[error][]bool{
+		errNotFound: {false, false, true, true, false},
+		errOutage:   {false, false, false, false, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var got []bool
+			wake, backoff := make(chan struct{}, 1), core.Backoff{Initial: time.Second, Max: 2 * time.Second}
+			_ = Loop[*unstructured.Unstructured]{
+				List: func(ctx context.Context) (string, error) {
+					got = append(got, IsRecheck(ctx))
+					switch len(got) {
+					case len(want) - 1:
+						wake <- struct{}{}
+					case len(want):
+						return "", ErrDone
+					}
+					return "", err
+				},
+				Backoff: map[Reason]core.Backoff{NotServed: backoff, Outage: backoff},
+				Wake:    wake,
+			}.Run(t.Context())
+			if !slices.Equal(got, want) {
+				t.Errorf("%v: the attempts were rechecks: %v, want %v", err, got, want)
+			}
+		})
+	}
 }

@@ -6,8 +6,10 @@ package multiplex
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 )
 
@@ -18,6 +20,8 @@ const (
 	URI = "/version"
 	// Wait is how long a round waits for an event.
 	Wait = 8 * time.Second
+	// LongWait replaces Wait in a round that is [Round.Long].
+	LongWait = 5 * time.Minute
 	// MaxParts limits the parts of a [Report].
 	MaxParts = 4096
 	// MaxText limits the strings of a [Part] together, and a receipt.
@@ -36,6 +40,8 @@ type Round struct {
 	// Open is ordered by id. The ids of a session only grow.
 	Open  []Watch `json:"open,omitempty"`
 	Close []int64 `json:"close,omitempty"`
+	// Long means that the server learns from the cluster's heartbeats whether the agent still runs, and needs no report for that.
+	Long bool `json:"long,omitempty"`
 }
 
 // Watch is the request of one watch.
@@ -43,7 +49,20 @@ type Watch struct {
 	ID     int64  `json:"id"`
 	URI    string `json:"uri"`
 	Accept string `json:"accept,omitempty"`
+	// Known, if set, is the response that the server has got for the URI. The agent then repeats the request at intervals, passes
+	// nothing on, and ends the watch when the response is another.
+	Known *Response `json:"known,omitempty"`
 }
+
+// Response identifies the response of an API server.
+type Response struct {
+	Status int `json:"status"`
+	// Hash is the [HashOf] the body if the status is 200. Other responses are equal if their statuses are.
+	Hash string `json:"hash,omitempty"`
+}
+
+// HashOf returns the SHA-256 hash of a body in hexadecimal.
+func HashOf(body []byte) string { return fmt.Sprintf("%x", sha256.Sum256(body)) }
 
 // Report has what the watches of a session have received since the previous report.
 type Report struct {

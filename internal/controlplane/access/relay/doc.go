@@ -8,6 +8,7 @@
 //   - A call is not leased while an earlier write to the same object is neither answered nor expired.
 //   - Requests and answers are stored sealed.
 //   - The watches of a cluster share one call. Each gets its events in order and without gaps, or ends.
+//   - A cluster in which nothing changes costs one call in five minutes, also if it lacks a kind or a permission that a watch waits for.
 //   - A client that does not read its watch delays no other.
 //
 // # Design

@@ -3,9 +3,7 @@ package relay
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -35,7 +33,7 @@ func (w *Watches) sessionOf(cluster string) *session {
 	s, ok := w.sessions.Load(cluster)
 	if !ok {
 		s, _ = w.sessions.LoadOrStore(cluster, &session{
-			id: uuid.NewString(), maxUnread: maxUnread, streams: map[int64]*stream{}, cancel: func() {},
+			id: uuid.NewString(), maxUnread: maxUnread, streams: map[int64]*stream{}, known: map[request]*knownResponse{}, cancel: func() {},
 		})
 	}
 	return s.(*session)
@@ -49,6 +47,7 @@ type session struct {
 
 	mu      sync.Mutex
 	streams map[int64]*stream
+	known   map[request]*knownResponse
 	// closed holds the ids of the watches that the agent has yet to close, and unread is the sum of all backlogs.
 	closed         []int64
 	unread         int
@@ -67,11 +66,14 @@ type session struct {
 func (s *session) open(ctx context.Context, t *transport, call arm.Call) *stream {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.add(ctx, t, multiplex.Watch{URI: call.URI, Accept: call.Accept})
+}
+
+// add gives a watch its id, and has the next round open it. The caller holds the mutex.
+func (s *session) add(ctx context.Context, t *transport, request multiplex.Watch) *stream {
 	s.lastID++
-	w := &stream{
-		session: s, transport: t, ctx: ctx, request: multiplex.Watch{ID: s.lastID, URI: call.URI, Accept: call.Accept},
-		answered: make(chan struct{}), changed: make(chan struct{}, 1),
-	}
+	request.ID = s.lastID
+	w := &stream{session: s, transport: t, ctx: ctx, request: request, answered: make(chan struct{}), changed: make(chan struct{}, 1)}
 	// A round that opens watches is never withdrawn for another, so a series of new watches cannot hold back the events.
 	if s.streams[s.lastID] = w; s.waiting {
 		s.cancel()
@@ -131,22 +133,6 @@ func (s *session) nextRound() (context.Context, multiplex.Round) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel, s.waiting = cancel, len(round.Open) == 0
 	return ctx, round
-}
-
-// exchange sends a round and returns its report.
-func (t *transport) exchange(ctx context.Context, round multiplex.Round) (report multiplex.Report, err error) {
-	call := arm.Call{Method: http.MethodGet, URI: multiplex.URI, ContentType: multiplex.MediaType, Watch: true}
-	if call.Body, err = json.Marshal(round); err != nil {
-		return report, err
-	}
-	answer, err := t.send(ctx, call)
-	if err != nil {
-		return report, err
-	}
-	if report, err = multiplex.DecodeReport(answer.Body); err != nil {
-		err = core.Errorf(core.CodeTarget, "cannot watch the cluster: %w", err)
-	}
-	return report, err
 }
 
 // endRound passes the result of a round on to the streams.

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/multiplex"
 	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/store"
@@ -67,6 +68,8 @@ type transport struct {
 	timeout  time.Duration
 	lifetime core.Backoff
 	timedOut atomic.Bool
+	// silence is the part of the timeout for which the cluster had been silent before the request of a round.
+	silence time.Duration
 	// fingerprint identifies the cluster that gave the first answer.
 	fingerprint atomic.Pointer[string]
 }
@@ -84,7 +87,19 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, core.Errorf(core.CodeTooLarge, "the object is larger than %d MiB: make it smaller", arm.MaxCallBytes>>20)
 		}
 	}
-	if r.Method == http.MethodGet && r.URL.Query().Get("watch") == "true" {
+	if r.Method == http.MethodGet && listwatch.IsRecheck(r.Context()) {
+		return t.recheck(r, call)
+	}
+	return t.forward(r, call)
+}
+
+func isWatch(r *http.Request) bool {
+	return r.Method == http.MethodGet && r.URL.Query().Get("watch") == "true"
+}
+
+// forward returns the cluster's response to a request.
+func (t *transport) forward(r *http.Request, call arm.Call) (*http.Response, error) {
+	if isWatch(r) {
 		return t.watch(r, call)
 	}
 	answer, err := t.send(r.Context(), call)
@@ -106,7 +121,7 @@ func (t *transport) send(ctx context.Context, call arm.Call) (arm.CallAnswer, er
 	if !t.timedOut.Load() {
 		timeout := t.timeout
 		if call.Watch {
-			timeout += multiplex.Wait
+			timeout += multiplex.Wait - t.silence
 		}
 		limited, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
@@ -146,14 +161,22 @@ func (t *transport) repeat(ctx context.Context, call arm.Call) (answer arm.CallA
 		case err != nil:
 			return answer, err
 		case stored.Answer != "":
-			if err = t.open(t.cluster, answerPath+stored.ID, stored.Answer, &answer); answer.Error != "" {
-				err = controllerError(answer.Error)
-			}
-			return answer, err
+			return t.answerOf(stored)
 		case stored.Lease != "":
 			lost++
 		}
 	}
+}
+
+// answerOf opens the answer of a call. An answer that is an error becomes one.
+func (t *transport) answerOf(stored store.Call) (answer arm.CallAnswer, err error) {
+	if err := t.open(t.cluster, answerPath+stored.ID, stored.Answer, &answer); err != nil {
+		return answer, err
+	}
+	if answer.Error != "" {
+		return answer, controllerError(answer.Error)
+	}
+	return answer, nil
 }
 
 // checkRegistration returns an error if the cluster was removed, or if another one has taken its name since the first
@@ -174,32 +197,62 @@ func (t *transport) checkRegistration(ctx context.Context, answered bool) error 
 
 // post stores one call and returns its state when it has been answered or has expired.
 func (t *transport) post(ctx context.Context, call arm.Call, lifetime time.Duration) (store.Call, error) {
-	id := uuid.NewString()
-	sealed, err := t.Sealer.Seal(auth.ClusterID(t.cluster), requestPath+id, call)
-	if err != nil {
+	posted := t.newCall()
+	defer posted.withdraw()
+	if err := posted.post(ctx, call, lifetime); err != nil {
 		return store.Call{}, err
 	}
-	answered, stop := t.Feed.Watch(store.ChangeAnswer, id)
-	defer stop()
-	defer t.withdraw(id)
+	return posted.await(ctx, lifetime)
+}
+
+// pendingCall is one call in the store, as its sender sees it.
+type pendingCall struct {
+	t        *transport
+	id       string
+	answered <-chan struct{}
+	unwatch  func()
+}
+
+// newCall returns a call that is not posted yet. The caller must withdraw it.
+func (t *transport) newCall() pendingCall {
+	c := pendingCall{t: t, id: uuid.NewString()}
+	c.answered, c.unwatch = t.Feed.Watch(store.ChangeAnswer, c.id)
+	return c
+}
+
+func (c pendingCall) post(ctx context.Context, call arm.Call, lifetime time.Duration) error {
+	t := c.t
+	sealed, err := t.Sealer.Seal(auth.ClusterID(t.cluster), requestPath+c.id, call)
+	if err != nil {
+		return err
+	}
 	path, _, _ := strings.Cut(call.URI, "?")
 	object := sha256.Sum256([]byte(path))
-	stored := store.Call{
-		ID: id, Cluster: t.cluster, Object: hex.EncodeToString(object[:]), Request: string(sealed), Expires: t.Now().Add(lifetime),
+	return t.Store.PostCall(ctx, store.Call{
+		ID: c.id, Cluster: t.cluster, Object: hex.EncodeToString(object[:]), Request: string(sealed), Expires: t.Now().Add(lifetime),
 		Writes: call.Method != http.MethodGet,
-	}
-	expiry := time.After(lifetime)
-	for err = t.Store.PostCall(ctx, stored); err == nil && stored.Answer == ""; {
+	})
+}
+
+// await returns the state of the call when it has been answered, or after wait.
+func (c pendingCall) await(ctx context.Context, wait time.Duration) (stored store.Call, err error) {
+	over := time.After(wait)
+	for err == nil && stored.Answer == "" {
 		select {
 		case <-ctx.Done():
 			return stored, ctx.Err()
-		case <-expiry:
-			return t.Store.Call(ctx, id)
-		case <-answered:
-			stored, err = t.Store.Call(ctx, id)
+		case <-over:
+			return c.t.Store.Call(ctx, c.id)
+		case <-c.answered:
+			stored, err = c.t.Store.Call(ctx, c.id)
 		}
 	}
 	return stored, err
+}
+
+func (c pendingCall) withdraw() {
+	c.t.withdraw(c.id)
+	c.unwatch()
 }
 
 // withdraw deletes a call whose answer is no longer awaited.
