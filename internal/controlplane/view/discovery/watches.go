@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/runtime/share"
 )
 
-// notServedBackoff has no quick first retries. Many clusters lack the Gateway API for good, and in a member each retry costs
+// notServedBackoff has no quick first retries. Many clusters lack the Gateway API for good, and in a member each of those would cost
 // several calls, which are writes to the store.
 var notServedBackoff = core.Backoff{Initial: 30 * time.Second, Max: 30 * time.Second}
 
@@ -188,22 +188,35 @@ func (f *Finder) runWatch(ctx context.Context, w *kindWatch) {
 			return nil
 		},
 		Failed: func(failure listwatch.Failure) error {
-			f.update(ctx, func() {
-				switch {
-				case failure.FallsBack():
-					w.state = refused
-					f.clearObjects(w)
-				case failure.Reason == listwatch.NotServed:
-					w.state = notServed
-					f.clearObjects(w)
-				case w.state != refused:
-					w.state = unreachable
-				}
-			})
+			f.noteFailure(ctx, w, failure)
 			return nil
 		},
 		Backoff: map[listwatch.Reason]core.Backoff{listwatch.NotServed: notServedBackoff},
 	}.Run(ctx)
+}
+
+// noteFailure changes the state of a watch. A failure that changes nothing starts no pass, which would resolve all addresses again.
+func (f *Finder) noteFailure(ctx context.Context, w *kindWatch, failure listwatch.Failure) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	state := w.state
+	switch {
+	case failure.FallsBack():
+		state = refused
+	case failure.Reason == listwatch.NotServed:
+		state = notServed
+	case w.state != refused:
+		state = unreachable
+	}
+	if ctx.Err() != nil || state == w.state {
+		return
+	}
+
+	w.state = state
+	if state != unreachable {
+		f.clearObjects(w)
+	}
+	f.Refresh()
 }
 
 // listObjects replaces all objects of a watch, and returns the version to watch from.

@@ -28,5 +28,10 @@ func TestClusterWithoutTheGatewayAPIIsAskedAgainTwiceAMinute(t *testing.T) {
 		if n := asked.Load(); n != 3 {
 			t.Errorf("the cluster was asked %d times in 70 seconds, want 3", n)
 		}
+		f.progress.mu.Lock()
+		defer f.progress.mu.Unlock()
+		if passes := f.progress.requested - 1; passes != 1 {
+			t.Errorf("the same answers requested %d passes, want 1", passes)
+		}
 	})
 }
