@@ -236,6 +236,7 @@ const indexRecipes = "radapp.io/recipes"
 func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 	r.kind, r.Client = deploymentKind, pairing.Guard(r.Client)
 	r.readers = cache.NewExpiring()
+	r.secrets.StableReads = pairing.OneReadEvery(stableSecretInterval)
 	for _, kind := range kinds {
 		if kind == r.kind {
 			continue
@@ -244,6 +245,7 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 			Client: r.Client, Reader: r.Reader, API: r.API, Runner: r.Runner, Waker: r.Waker, Events: r.Events, Log: r.Log, Removed: r.Removed,
 			Cluster: r.Cluster, Namespace: r.Namespace, Now: r.Now, DeletionTimeout: r.DeletionTimeout, kind: kind, parent: r,
 		}
+		other.secrets.StableReads = r.secrets.StableReads
 		if err := other.setupKind(ctx, mgr); err != nil {
 			return err
 		}

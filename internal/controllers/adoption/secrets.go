@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -34,6 +35,10 @@ const annotationRecipes = "radapp.io/connected-recipes"
 
 // annotationReloaderIgnore keeps Stakater's Reloader from starting a second rollout for a new connection Secret.
 const annotationReloaderIgnore = "reloader.stakater.com/ignore"
+
+// stableSecretInterval is the time between two checks of the connection Secrets of workloads that are rolled out. It can be long,
+// because a pod that misses its Secret makes that urgent.
+const stableSecretInterval = 5 * time.Second
 
 const managedByLabel = "app.kubernetes.io/managed-by"
 
@@ -82,7 +87,11 @@ func (p *pass) applySecret(ctx context.Context) error {
 	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: p.key.Namespace, Name: p.injection.Secret}}
 	err := p.ensureSecret(ctx, s)
 	if err == nil {
-		p.r.secrets.Track(p.key, s.Name, s.ResourceVersion)
+		var age time.Duration
+		if !s.CreationTimestamp.IsZero() { // Otherwise this pass has created it.
+			age = p.r.now().Sub(s.CreationTimestamp.Time)
+		}
+		p.r.secrets.TrackStable(p.key, s.Name, s.ResourceVersion, age)
 	}
 	return p.reportSecretFailure(ctx, err)
 }

@@ -21,6 +21,8 @@ const (
 	secretInterval = 3 * time.Second
 	// secretReadsPerSecond limits the load of one monitor on the API server.
 	secretReadsPerSecond = 10
+	// settleTime is how long after a write a Secret is not stable yet. Tools that overwrite or prune it mostly do so at once.
+	settleTime = time.Minute
 )
 
 // RefusalRetry is the longest delay before a write that the cluster refused is retried. No event announces that
@@ -34,13 +36,34 @@ const RefusalRetry = 5 * time.Second
 type SecretMonitor struct {
 	// Interval is the shortest time between two checks of one Secret.
 	Interval time.Duration
+	// StableReads limits the reads of stable Secrets, and monitors may share it. If it is nil, no Secret is stable.
+	StableReads flowcontrol.RateLimiter
 
-	tracked sync.Map // It maps an object's types.NamespacedName to its *secretVersions.
+	tracked sync.Map // It maps an object's types.NamespacedName to its *trackedSecrets.
 	urgent  sync.Map // It is a set of such names.
 }
 
-// secretVersions holds resource versions by the name of their Secret.
-type secretVersions map[string]string
+// trackedSecrets are the Secrets of one object.
+type trackedSecrets struct {
+	// versions holds resource versions by the name of their Secret.
+	versions map[string]string
+	// stableFrom is zero if the Secrets never become stable.
+	stableFrom time.Time
+}
+
+// secretClass selects the round in which a Secret is checked.
+type secretClass int
+
+const (
+	changingSecret secretClass = iota
+	urgentSecret
+	stableSecret
+)
+
+// OneReadEvery returns a value for [SecretMonitor.StableReads].
+func OneReadEvery(interval time.Duration) flowcontrol.RateLimiter {
+	return flowcontrol.NewTokenBucketRateLimiter(float32(1/interval.Seconds()), 1)
+}
 
 // Track records the version at which an object's Secret, in the same namespace,
 // is correct. One change is reported; the reconcile that follows tracks it again.
@@ -50,7 +73,14 @@ func (m *SecretMonitor) Track(object types.NamespacedName, secret, resourceVersi
 
 // TrackAll is [SecretMonitor.Track] for the versions of several Secrets, by name. That of a missing Secret is empty.
 func (m *SecretMonitor) TrackAll(object types.NamespacedName, versions map[string]string) {
-	m.tracked.Store(object, new(secretVersions(versions)))
+	m.tracked.Store(object, &trackedSecrets{versions: versions})
+}
+
+// TrackStable is [SecretMonitor.Track] for a Secret that only the controller writes, so that a change is an accident. age is the time
+// since that write. Once the Secret has settled, it is checked rarely unless it is urgent.
+func (m *SecretMonitor) TrackStable(object types.NamespacedName, secret, resourceVersion string, age time.Duration) {
+	stableFrom := time.Now().Add(settleTime - min(age, settleTime))
+	m.tracked.Store(object, &trackedSecrets{versions: map[string]string{secret: resourceVersion}, stableFrom: stableFrom})
 }
 
 // Forget stops checking an object's Secret.
@@ -70,33 +100,49 @@ func (m *SecretMonitor) SetUrgent(object types.NamespacedName, urgent bool) {
 // must read from the API server, not from a cache.
 func (m *SecretMonitor) Source(live kube.Reader) source.Source {
 	return source.Func(func(ctx context.Context, q Queue) error {
-		limiter := flowcontrol.NewTokenBucketRateLimiter(secretReadsPerSecond, secretReadsPerSecond)
-		for urgent, objects := range map[bool]*sync.Map{false: &m.tracked, true: &m.urgent} {
-			go wait.NonSlidingUntilWithContext(ctx, func(ctx context.Context) {
-				for key := range objects.Range {
-					object := key.(types.NamespacedName)
-					if _, is := m.urgent.Load(key); is == urgent && m.check(ctx, live, limiter, object) {
-						q.Add(reconcile.Request{NamespacedName: object})
-					}
-				}
-			}, cmp.Or(m.Interval, secretInterval))
+		frequent := flowcontrol.NewTokenBucketRateLimiter(secretReadsPerSecond, secretReadsPerSecond)
+		limiters := map[secretClass]flowcontrol.RateLimiter{urgentSecret: frequent, changingSecret: frequent, stableSecret: m.StableReads}
+		for class, limiter := range limiters {
+			if limiter == nil {
+				continue
+			}
+			round := func(ctx context.Context) { m.checkClass(ctx, live, limiter, class, q) }
+			go wait.NonSlidingUntilWithContext(ctx, round, cmp.Or(m.Interval, secretInterval))
 		}
 		return nil
 	})
 }
 
-// check reads the Secrets of an object. If one is outdated, it stops tracking the object and reports true.
-func (m *SecretMonitor) check(ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, object types.NamespacedName) bool {
-	known, ok := m.tracked.Load(object)
-	if !ok {
-		return false
+// checkClass checks the Secrets of one class, and requeues the objects with an outdated one.
+func (m *SecretMonitor) checkClass(ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, class secretClass, q Queue) {
+	for key, value := range m.tracked.Range {
+		object, known := key.(types.NamespacedName), value.(*trackedSecrets)
+		if m.classOf(object, known) == class && anyOutdated(ctx, live, limiter, object.Namespace, known.versions) {
+			if m.tracked.CompareAndDelete(object, known) {
+				q.Add(reconcile.Request{NamespacedName: object})
+			}
+		}
 	}
-	for name, version := range *known.(*secretVersions) {
+}
+
+func (m *SecretMonitor) classOf(object types.NamespacedName, known *trackedSecrets) secretClass {
+	if _, urgent := m.urgent.Load(object); urgent {
+		return urgentSecret
+	}
+	if m.StableReads != nil && !known.stableFrom.IsZero() && time.Now().After(known.stableFrom) {
+		return stableSecret
+	}
+	return changingSecret
+}
+
+// anyOutdated reads Secrets until it finds one that does not have its version.
+func anyOutdated(ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, namespace string, versions map[string]string) bool {
+	for name, version := range versions {
 		if limiter.Wait(ctx) != nil {
 			return false
 		}
-		if outdated(ctx, live, types.NamespacedName{Namespace: object.Namespace, Name: name}, version) {
-			return m.tracked.CompareAndDelete(object, known)
+		if outdated(ctx, live, types.NamespacedName{Namespace: namespace, Name: name}, version) {
+			return true
 		}
 	}
 	return false

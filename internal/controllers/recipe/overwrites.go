@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -26,6 +27,8 @@ const (
 	forgetAfter = 2 * time.Minute
 	// resolvedAfter is how long the keys must last for a conflict to end.
 	resolvedAfter = 10 * time.Second
+	// stableSecretInterval is the time between two checks of the Secrets that have no other writer.
+	stableSecretInterval = 1500 * time.Millisecond
 )
 
 // restoreBackoff gives the time between two writes during a conflict.
@@ -93,6 +96,17 @@ func rivalOf(s *corev1.Secret, recipe *radapp.Recipe) string {
 		return unknown
 	}
 	return "field manager " + slices.MaxFunc(others, func(a, b metav1.ManagedFieldsEntry) int { return a.Time.Compare(b.Time.Time) }).Manager
+}
+
+// monitorSecret has the Recipe's Secret checked for changes, and often if it has or has had another writer.
+func (p *pass) monitorSecret(s *corev1.Secret, version string, h *secretHistory) {
+	key := kube.ObjectKeyFromObject(p.recipe)
+	isOther := func(m metav1.ManagedFieldsEntry) bool { return m.Manager != fieldManager }
+	if h.overwrites > 0 || slices.ContainsFunc(s.ManagedFields, isOther) {
+		p.r.secrets.Track(key, s.Name, version)
+		return
+	}
+	p.r.secrets.TrackStable(key, s.Name, version, p.r.Now().Sub(h.written))
 }
 
 // historyOf returns the history of the Recipe's Secret. Only one reconcile of a Recipe runs at a time.

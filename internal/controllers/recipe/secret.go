@@ -227,10 +227,10 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 	if err != nil {
 		return p.secretError(name, err)
 	}
-	p.r.secrets.Track(kube.ObjectKeyFromObject(p.recipe), name, version)
 	if history.digest, history.lost = digestOf(data), false; w.create || w.apply {
 		history.written = p.r.Now()
 	}
+	p.monitorSecret(s, version, history)
 	return history.conflict(p.r.Now())
 }
 
