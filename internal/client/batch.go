@@ -3,7 +3,9 @@ package client
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -52,11 +54,15 @@ func (c *Client) Prefetch(ctx context.Context, lists [][]arm.BatchRead) ([]*Pref
 	all := make([]*Prefetched, len(lists))
 	for i, reads := range lists {
 		all[i] = &Prefetched{results: map[arm.BatchRead]arm.BatchResult{}}
+		hash := sha256.New()
 		for _, read := range reads {
-			if result := results.Value[position[read]]; result.Status == http.StatusOK || result.Status == http.StatusNotFound {
+			result := results.Value[position[read]]
+			if result.Status == http.StatusOK || result.Status == http.StatusNotFound {
 				all[i].results[readKey(read.Method, read.Path, read.APIVersion)] = result
 			}
+			fmt.Fprintf(hash, "%d %q %d %s", result.Status, result.ETag, len(result.Body), result.Body)
 		}
+		all[i].version = string(hash.Sum(nil))
 	}
 	return all, nil
 }
@@ -69,8 +75,12 @@ func readKey(method, path, apiVersion string) arm.BatchRead {
 // They may contain secrets.
 type Prefetched struct {
 	results map[arm.BatchRead]arm.BatchResult
+	version string
 	refused atomic.Bool
 }
+
+// Version identifies the responses. Two batches give the same list of reads the same version only if all responses are equal.
+func (p *Prefetched) Version() string { return p.version }
 
 type prefetchedKey struct{}
 

@@ -27,5 +27,7 @@
 // so that a restart does not repeat them all.
 //
 // After a start, Ready objects are read in batches. A cache would hold every secret, and a list would not be authorized for each
-// namespace. A batch can only confirm: a reconcile that must write reads again, so a stale response deletes and releases nothing.
+// namespace. A batch can only confirm: a reconcile that must write reads again, so a stale response deletes and releases nothing. After
+// a reconnect, an object is skipped if its responses have the version of those that confirmed it. That version is not stored, because after
+// a start the object's Secrets and revisions may have changed too.
 package pairing

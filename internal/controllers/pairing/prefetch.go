@@ -18,6 +18,9 @@ import (
 // After a start, and after a reset of the change stream, every object must be compared with the control plane, although few have
 // changed. The Waker sends the reads of these reconciles in batches. The responses can only confirm that an object is up to date:
 // a reconcile that would write anything is repeated with reads of its own.
+//
+// The Waker remembers the version of the responses that have confirmed an object. After a reset it compares that version, and an object
+// whose responses are the same is not reconciled at all.
 
 const (
 	// batchObjects is the largest number of objects in a batch. The Waker holds the responses to one batch at a time.
@@ -29,7 +32,14 @@ const (
 	maxGatherIntervals = 20
 )
 
-// prefetch is the state of an object whose reconcile waits for a batch.
+// confirmation has the reads whose responses have shown that an object is up to date, and the version of those responses. The next
+// reconcile of the object ends it.
+type confirmation struct {
+	reads   []arm.BatchRead
+	version string
+}
+
+// prefetch is the state of an object that waits for a batch.
 type prefetch struct {
 	reads []arm.BatchRead
 	// sent means that the reads are in the current batch. responses is nil until that has returned.
@@ -45,28 +55,45 @@ func (w *Waker) Reconcile(
 	ctx context.Context, o Object, plan func() []arm.BatchRead, run func(context.Context) (reconcile.Result, error),
 ) (reconcile.Result, error) {
 	w.mu.Lock()
+	delete(w.confirmed, o)
 	due := !w.compared[o] && w.handlers[o.Kind] != nil
 	w.mu.Unlock()
 	var reads []arm.BatchRead
 	if due {
 		reads = plan()
 	}
-	responses, wait := w.takeResponses(o, reads)
+	fetched, wait := w.takeResponses(o, reads)
 	switch {
 	case wait:
 		return reconcile.Result{}, nil
-	case responses == nil:
+	case fetched == nil:
 		return run(ctx)
 	}
-	result, err := run(client.WithPrefetched(ctx, responses))
-	if responses.Refused() {
+
+	result, err := run(client.WithPrefetched(ctx, fetched.responses))
+	if fetched.responses.Refused() {
 		return reconcile.Result{RequeueAfter: time.Millisecond}, nil
 	}
-	return result, err
+	if err != nil {
+		return result, err
+	}
+	if result.IsZero() {
+		w.confirm(o, confirmation{reads: fetched.reads, version: fetched.responses.Version()})
+	}
+	return result, nil
 }
 
-// takeResponses returns the responses for an object, which serve one reconcile, or reports that it must wait for them.
-func (w *Waker) takeResponses(o Object, reads []arm.BatchRead) (responses *client.Prefetched, wait bool) {
+// confirm records a confirmation, unless the reconcile has ended the tracking of its object.
+func (w *Waker) confirm(o Object, c confirmation) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if _, isTracked := w.objects[o]; isTracked {
+		w.confirmed[o] = c
+	}
+}
+
+// takeResponses returns the reads of an object with their responses, which serve one reconcile, or reports that it must wait for them.
+func (w *Waker) takeResponses(o Object, reads []arm.BatchRead) (fetched *prefetch, wait bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch p := w.prefetches[o]; {
@@ -78,10 +105,10 @@ func (w *Waker) takeResponses(o Object, reads []arm.BatchRead) (responses *clien
 	case p.responses == nil:
 		return nil, true
 	default:
-		responses = p.responses
+		fetched = p
 	}
 	w.readDirectly(o)
-	return responses, false
+	return fetched, false
 }
 
 // readDirectly makes the reconciles of an object send their own reads, until the next reset. The caller holds the lock.
@@ -185,7 +212,8 @@ func (w *Waker) nextBatch(round []Object) (batch, rest []Object) {
 	return batch, round
 }
 
-// sendBatch requeues the objects of a batch with their responses, and waits until these are used or too old.
+// sendBatch requeues the objects of a batch with their responses, and waits until these are used or too old. It leaves out the objects
+// that the same responses have confirmed before.
 func (w *Waker) sendBatch(ctx context.Context, batch []Object) error {
 	var lists [][]arm.BatchRead
 	var objects []Object
@@ -205,7 +233,11 @@ func (w *Waker) sendBatch(ctx context.Context, batch []Object) error {
 	}
 	w.requeue(func() (answered []Object) {
 		for i, o := range objects {
-			if w.isSent(o) { // Otherwise one of its resources has changed meanwhile.
+			switch {
+			case !w.isSent(o): // One of its resources has changed meanwhile.
+			case w.confirmed[o].version == responses[i].Version():
+				w.readDirectly(o)
+			default:
 				w.prefetches[o].responses, answered = responses[i], append(answered, o)
 			}
 		}

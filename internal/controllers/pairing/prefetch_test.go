@@ -112,6 +112,37 @@ func TestStartsAndResetsReadInBatches(t *testing.T) {
 		if batches > objects/20 || reads > 0 {
 			t.Errorf("%d objects sent %d batches and %d single reads, want at most one request for 20", objects, batches, reads)
 		}
+		f.add(objects) // These reconciles end the confirmations, so the reset requeues every object.
+		f.work(objects)
+	}
+}
+
+func TestResetRequeuesOnlyTheObjectsWhoseResponsesHaveChanged(t *testing.T) {
+	f := startFleet(t)
+	const objects = 50
+	f.add(objects)
+	f.work(objects)
+
+	// The objects are compared in the order of their names.
+	last := object("the-last")
+	f.park(last)
+	f.exists(last)
+	f.plane.Intercept(func(_ http.ResponseWriter, r *http.Request) bool { return r.URL.Path == "/watch/changes" })
+	f.plane.Stop()
+	f.plane.Start()
+	f.plane.Environment(last.Name)
+	f.plane.Intercept(nil)
+
+	if o := wait.Receive(t, "the changed object", f.queue); o != last {
+		t.Fatalf("%s was requeued although nothing has changed for it", o.Name)
+	}
+	if exists, _ := f.exists(last); !exists {
+		t.Error("the reconcile did not see the change")
+	}
+
+	f.plane.Environment("missing-1")
+	if o := wait.Receive(t, "a later change", f.queue); o.Name != "missing-1" {
+		t.Errorf("%s was requeued, want the object whose environment has changed", o.Name)
 	}
 }
 

@@ -28,8 +28,8 @@ type Server interface {
 // track a changed resource. A controller calls Track before it reads from the control plane, so that it misses
 // no change that happens during the read.
 //
-// After a reconnect all objects are requeued, pending ones first, because changes may have been missed. [Waker.Reconcile] batches
-// the reads that follow.
+// After a reconnect changes may have been missed. So all objects are requeued, pending ones first, and [Waker.Reconcile] batches the reads
+// that follow. An object that a batch has confirmed before is requeued only if its responses have changed.
 type Waker struct {
 	server Server
 	log    *slog.Logger
@@ -45,6 +45,7 @@ type Waker struct {
 
 	// compared has the objects that need no batch, because they were reconciled or have changed since the last reset.
 	compared   map[Object]bool
+	confirmed  map[Object]confirmation
 	prefetches map[Object]*prefetch
 	signals    chan struct{}
 }
@@ -60,7 +61,7 @@ type tracked struct {
 func NewWaker(s Server, log *slog.Logger) *Waker {
 	return &Waker{server: s, log: log, handlers: map[string]func(Object){}, objects: map[Object]tracked{},
 		byID: map[string]map[Object]struct{}{}, compared: map[Object]bool{}, prefetches: map[Object]*prefetch{},
-		first: make(chan struct{}), signals: make(chan struct{}, 1)}
+		confirmed: map[Object]confirmation{}, first: make(chan struct{}), signals: make(chan struct{}, 1)}
 }
 
 // Handle sets the function that is called to requeue objects of a kind. f must not block and may be called when
@@ -131,6 +132,7 @@ func (w *Waker) Forget(o Object) {
 	w.untrack(o)
 	w.dropPrefetch(o)
 	delete(w.compared, o)
+	delete(w.confirmed, o)
 }
 
 func (w *Waker) untrack(o Object) {
@@ -190,7 +192,7 @@ func (w *Waker) onChange(ch arm.Change) {
 	})
 }
 
-// reset returns all objects, pending ones first. The caller holds the lock.
+// reset returns the objects to requeue, pending ones first, and lets the confirmed ones wait for a batch. The caller holds the lock.
 func (w *Waker) reset() (objects []Object) {
 	if !w.connected {
 		w.log.Info("watching the control plane for changes")
@@ -200,7 +202,12 @@ func (w *Waker) reset() (objects []Object) {
 	w.resetPrefetches()
 	for _, pending := range []bool{true, false} {
 		for o, t := range w.objects {
-			if t.pending == pending {
+			c, isConfirmed := w.confirmed[o]
+			switch {
+			case t.pending != pending:
+			case isConfirmed && !pending:
+				w.prefetches[o] = &prefetch{reads: c.reads}
+			default:
 				objects = append(objects, o)
 			}
 		}
