@@ -14,9 +14,13 @@ const (
 	workloadsPerNamespace = 5
 	// namespacesPerMember is the number of namespaces in the server's own cluster for each member cluster.
 	namespacesPerMember = 20
-	// companyIdleTime is the period of a member's heartbeat and of its long poll for calls.
-	companyIdleTime = 20 * time.Second
-	companyGoal     = 1.2
+	// companyIdleTime is a multiple of the periods of a member's heartbeat, of its long poll for calls and of a watch's retries.
+	companyIdleTime = time.Minute
+	// settlingTime is how long new Secrets are read often. The first retries of watches end sooner.
+	settlingTime = time.Minute
+	companyGoal  = 1.2
+	// companyBaseline is the commit of release 0.8.0.
+	companyBaseline = "3748db2d"
 )
 
 // company measures an installation of 10,000 workloads in 2,000 namespaces with 100 member clusters, beside one of a tenth of
@@ -65,18 +69,27 @@ func (b *bench) measureCompany(members int) (figures []figure, err error) {
 	for _, phase := range []struct {
 		name string
 		run  func(context.Context) error
+		// after is the time without a measurement before the phase, and goals returns its figures that have a goal of their own.
+		after time.Duration
+		goals func(phaseCost) []figure
 	}{
-		{"adoption", c.adopt},
-		{"opening a dashboard", c.openDashboard},
-		{"idle for " + companyIdleTime.String(), func(ctx context.Context) error { return core.Sleep(ctx, companyIdleTime) }},
-		{"controller restart", c.restartController},
+		{name: "adoption", run: c.adopt},
+		{name: "opening a dashboard", run: c.openDashboard},
+		{name: "idle for a minute", run: sleepWhileIdle, after: settlingTime, goals: phaseCost.idleFigures},
+		{name: "controller restart", run: c.restartController, goals: phaseCost.restartFigures},
 	} {
+		if err := core.Sleep(ctx, phase.after); err != nil {
+			return nil, err
+		}
 		cost, err := c.costOf(ctx, phase.run)
 		if err != nil {
 			return nil, fmt.Errorf("%s of %d workloads: %w", phase.name, c.workloads(), err)
 		}
 		fmt.Fprintf(os.Stderr, "    %s: %s\n", phase.name, cost)
 		figures = append(figures, cost.figures(phase.name, c.workloads())...)
+		if phase.goals != nil {
+			figures = append(figures, phase.goals(cost)...)
+		}
 	}
 	totals, err := c.totals(ctx)
 	for _, total := range totals {
@@ -85,6 +98,8 @@ func (b *bench) measureCompany(members int) (figures []figure, err error) {
 	}
 	return figures, err
 }
+
+func sleepWhileIdle(ctx context.Context) error { return core.Sleep(ctx, companyIdleTime) }
 
 // totals returns the figures of the whole run. It fails unless the server still reports every member as connected.
 func (c *company) totals(ctx context.Context) ([]result, error) {

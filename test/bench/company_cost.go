@@ -27,7 +27,9 @@ type phaseCost struct {
 	programs [len(measuredPrograms)]programCost
 	// transactions counts those that write, and wal the megabytes of the write-ahead log.
 	transactions, wal float64
-	took              time.Duration
+	// secretReads counts the reads of single Secrets in the server's own cluster.
+	secretReads float64
+	took        time.Duration
 }
 
 func (p phaseCost) String() string {
@@ -35,7 +37,7 @@ func (p phaseCost) String() string {
 	for i, u := range p.programs {
 		text += fmt.Sprintf("; %s %.2f CPU s, %.0f MB", measuredPrograms[i], u.cpu, u.memory)
 	}
-	return fmt.Sprintf("%s; %.0f write transactions, %.2f MB of WAL", text, p.transactions, p.wal)
+	return fmt.Sprintf("%s; %.0f write transactions, %.2f MB of WAL; %.0f reads of Secrets", text, p.transactions, p.wal, p.secretReads)
 }
 
 // figures divides the cost by the workloads of the server's own cluster. The members grow in proportion to those.
@@ -49,6 +51,24 @@ func (p phaseCost) figures(phase string, workloads int) (all []figure) {
 	}
 	return append(all, figure{result: result{Name: phase + ": write transactions", Value: p.transactions}},
 		figure{result: result{Name: phase + ": WAL", Value: p.wal, Unit: "MB"}})
+}
+
+// idleFigures returns the rates of a phase without a change. Their goals are those of the full size.
+func (p phaseCost) idleFigures() []figure {
+	seconds := p.took.Seconds()
+	return []figure{
+		{result: result{Name: "idle: the server's share of a core", Value: 100 * p.programs[0].cpu / seconds, Unit: "%"}.atMost(3)},
+		{result: result{Name: "idle: write transactions", Value: p.transactions / seconds, Unit: "/s"}.atMost(10)},
+		{result: result{Name: "idle: reads of Secrets", Value: p.secretReads / seconds, Unit: "/s"}.atMost(1)},
+	}
+}
+
+// restartFigures returns the cost of a controller's restart to Radial's programs together.
+func (p phaseCost) restartFigures() []figure {
+	return []figure{{result: result{
+		Name: "controller restart: CPU time of the server and the controller", Value: p.programs[0].cpu + p.programs[1].cpu, Unit: "s",
+		gain: gain{commit: companyBaseline, limit: 0.3},
+	}}}
 }
 
 // costOf runs a phase. If that replaces the controller, only the new one is counted.
@@ -74,7 +94,10 @@ func (c *company) costOf(ctx context.Context, phase func(context.Context) error)
 	for i, u := range before.programs {
 		cost.programs[i].cpu -= u.cpu
 	}
-	cost.transactions, cost.wal, cost.took = cost.transactions-before.transactions, cost.wal-before.wal, time.Since(start)
+	cost.transactions -= before.transactions
+	cost.wal -= before.wal
+	cost.secretReads -= before.secretReads
+	cost.took = time.Since(start)
 	return cost, err
 }
 
@@ -96,6 +119,9 @@ func (c *company) used(ctx context.Context) (cost phaseCost, _ error) {
 		}
 		cost.programs[2].cpu += u.cpu
 		cost.programs[2].memory += u.memory
+	}
+	if cost.secretReads, err = c.bench.countRequests(c.kube, `,resource="secrets".*verb="GET"`); err != nil {
+		return cost, err
 	}
 	return cost, c.db.QueryRowContext(ctx, `SELECT pg_snapshot_xmax(pg_current_snapshot())::text::float8,
 		(pg_current_wal_insert_lsn() - '0/0')::float8 / $1`, megabyte).Scan(&cost.transactions, &cost.wal)

@@ -304,8 +304,11 @@ func (c *company) restartController(ctx context.Context) error {
 	return err
 }
 
+// uncompressed reads the controller's metrics, whose compression would count as a cost of its restart.
+var uncompressed = &http.Transport{DisableCompression: true}
+
 func (c *company) countReconciles(ctx context.Context) (finished, pending int, err error) {
-	body, err := get(ctx, http.DefaultTransport, "http://"+c.metrics+"/metrics")
+	body, err := get(ctx, uncompressed, "http://"+c.metrics+"/metrics")
 	if err != nil {
 		return 0, 0, err
 	}
