@@ -21,6 +21,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
@@ -103,7 +104,8 @@ func (r *Reconciler) secretUrgency() handler.EventHandler {
 		urgent := isRelevant(o)
 		if urgent {
 			rollout := r.kind.row.FromTyped(o).Rollout
-			urgent = !rollout.AllUpdated || !rollout.AllAvailable()
+			wantsPods := r.kind.row.Runs != workload.Continuously || rollout.Wanted > 0
+			urgent = wantsPods && (!rollout.AllUpdated || !rollout.AllAvailable())
 		}
 		r.secrets.SetUrgent(client.ObjectKeyFromObject(o), urgent)
 	}

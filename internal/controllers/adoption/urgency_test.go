@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/pairing"
 )
 
 // countedSecrets is a cluster in which every Secret has the version 1.
@@ -57,6 +59,27 @@ func TestSecretsOfUnavailableWorkloadsDoNotWaitForTheOthers(t *testing.T) {
 		}
 		if reads := cluster.reads.Load(); reads > 50 {
 			t.Errorf("finding %d outdated Secrets took %d reads", unavailable, reads)
+		}
+	})
+}
+
+func TestSecretOfAWorkloadWithoutReplicasIsReadRarely(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, cluster := &Reconciler{kind: deploymentKind}, &countedSecrets{}
+		r.secrets.StableReads = pairing.OneReadEvery(time.Minute)
+		d := &appsv1.Deployment{
+			ObjectMeta: metav1.ObjectMeta{Name: "web", Generation: 2, Annotations: map[string]string{radapp.AnnotationEnabled: "true"}},
+			Spec:       appsv1.DeploymentSpec{Replicas: new(int32(0))},
+		}
+		r.secretUrgency().Create(t.Context(), event.CreateEvent{Object: d}, nil)
+		r.secrets.TrackStable(client.ObjectKeyFromObject(d), d.Name, "1", time.Hour)
+		if err := r.secrets.Source(cluster).Start(t.Context(), nil); err != nil {
+			t.Fatal(err)
+		}
+
+		time.Sleep(time.Minute)
+		if reads := cluster.reads.Load(); reads > 2 {
+			t.Errorf("the Secret was read %d times in a minute", reads)
 		}
 	})
 }
