@@ -136,7 +136,9 @@ func (m *SecretMonitor) classOf(object types.NamespacedName, known *trackedSecre
 }
 
 // anyOutdated reads Secrets until it finds one that does not have its version.
-func anyOutdated(ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, namespace string, versions map[string]string) bool {
+func anyOutdated(
+	ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, namespace string, versions map[string]string,
+) bool {
 	for name, version := range versions {
 		if limiter.Wait(ctx) != nil {
 			return false

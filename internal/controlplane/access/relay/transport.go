@@ -235,19 +235,25 @@ func (c pendingCall) post(ctx context.Context, call arm.Call, lifetime time.Dura
 }
 
 // await returns the state of the call when it has been answered, or after wait.
-func (c pendingCall) await(ctx context.Context, wait time.Duration) (stored store.Call, err error) {
+func (c pendingCall) await(ctx context.Context, wait time.Duration) (store.Call, error) {
 	over := time.After(wait)
-	for err == nil && stored.Answer == "" {
+	for {
 		select {
 		case <-ctx.Done():
-			return stored, ctx.Err()
+			return store.Call{}, ctx.Err()
 		case <-over:
 			return c.t.Store.Call(ctx, c.id)
 		case <-c.answered:
-			stored, err = c.t.Store.Call(ctx, c.id)
+		}
+
+		stored, err := c.t.Store.Call(ctx, c.id)
+		if err != nil {
+			return stored, err
+		}
+		if stored.Answer != "" {
+			return stored, nil
 		}
 	}
-	return stored, err
 }
 
 func (c pendingCall) withdraw() {

@@ -199,6 +199,10 @@ func (f *Finder) runWatch(ctx context.Context, w *kindWatch) {
 func (f *Finder) noteFailure(ctx context.Context, w *kindWatch, failure listwatch.Failure) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if ctx.Err() != nil {
+		return // The watch has been stopped.
+	}
+
 	state := w.state
 	switch {
 	case failure.FallsBack():
@@ -208,7 +212,7 @@ func (f *Finder) noteFailure(ctx context.Context, w *kindWatch, failure listwatc
 	case w.state != refused:
 		state = unreachable
 	}
-	if ctx.Err() != nil || state == w.state {
+	if state == w.state {
 		return
 	}
 
