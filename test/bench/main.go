@@ -17,6 +17,7 @@
 //   - forecast measures the preview of a change to a Terraform recipe that many resources use.
 //   - release, fleet, restart, rotation and webhook measure adopted Deployments, each on a new cluster.
 //   - request measures a new Recipe for a bundled database, on a new cluster.
+//   - roundtrips counts the API requests and the write transactions of such a Recipe, on a new cluster.
 //   - preview measures the preview of a recipe change, on a new cluster.
 //   - why measures radial why for each fault of test/why, on a new cluster.
 //   - topology measures the topology stream, on a new cluster.
@@ -115,7 +116,7 @@ func parts() []part {
 		{"stack", (*bench).stack}, {"azure", (*bench).azure}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"forecast", (*bench).forecast}, {"helm", (*bench).helm},
 		{"release", (*bench).release}, {"fleet", (*bench).fleet}, {"restart", (*bench).restart},
-		{"rotation", (*bench).rotation}, {"webhook", (*bench).webhook}, {"request", (*bench).request},
+		{"rotation", (*bench).rotation}, {"webhook", (*bench).webhook}, {"request", (*bench).request}, {"roundtrips", (*bench).roundTrips},
 		{"preview", (*bench).preview}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
 		{"namespaces", (*bench).namespaces}, {"drift", (*bench).drift},
 		{"gitops", (*bench).gitOps}, {"devstart", (*bench).devStart}, {"dashboard", (*bench).dashboard},
