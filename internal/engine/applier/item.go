@@ -268,13 +268,15 @@ func (it *Item) applyOnce(ctx context.Context) error {
 	if err != ErrWaiting && ctx.Err() == nil {
 		it.settle(ctx, err)
 	}
-	if err != nil || !it.written.Unchanged || !it.entry.isStored() {
+	if err != nil {
 		it.Record()
+		return err
 	}
-	if err == nil {
-		it.reportApplied(ctx)
+	if !it.written.Unchanged || !it.entry.isStored() {
+		it.recordDeployed()
 	}
-	return err
+	it.reportApplied(ctx)
+	return nil
 }
 
 // settle stores the final outcome of the write in the journal entry.

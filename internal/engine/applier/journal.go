@@ -314,6 +314,17 @@ func (it *Item) Record() {
 	}
 }
 
+// recordDeployed queues the journal entry of an item that has been written. That of a recipe's Kubernetes object can wait: the planned
+// entry has its name, the object names its owner, and applying it again changes nothing. A hook would run a second time.
+func (it *Item) recordDeployed() {
+	isOfRecipe := it.r.mode == Write && it.r.req.Kind != "" && !it.r.req.Owner.IsZero()
+	if isOfRecipe && it.IsKubernetes() && !it.hook {
+		it.r.rec.putLazily(it.stored())
+		return
+	}
+	it.Record()
+}
+
 // commitRef is the value of [extension.Resource].Record.
 func (it *Item) commitRef(ref extension.Ref) error {
 	it.noteRef(extension.State{Ref: ref}, ref.UID != "")

@@ -23,6 +23,9 @@ const (
 	batchDelay    = 25 * time.Millisecond
 )
 
+// lazyDelay is how long a change of [recorder.putLazily] waits for others.
+const lazyDelay = 500 * time.Millisecond
+
 // recorder writes journal changes in batches.
 type recorder struct {
 	in   chan journalChange
@@ -35,6 +38,8 @@ type journalChange struct {
 	drop []core.ID
 	// ack, if set, receives the result of the write.
 	ack chan error
+	// lazy means that the change may wait for lazyDelay.
+	lazy bool
 }
 
 // startRecorder starts a recorder. If a commit fails, failed is called once and nothing more is written. A nil
@@ -61,17 +66,24 @@ func startRecorder(ctx context.Context, record Record, failed func(error)) *reco
 	return r
 }
 
-// collect returns c with the changes that have arrived after it, and the channels of those who wait for them. With linger, it also
-// waits for more until somebody waits for it.
+// collect returns c with the changes that have arrived after it, and the channels of those who wait for them. It waits for more
+// while all are lazy, and with linger until somebody waits for it.
 func (r *recorder) collect(c journalChange, linger bool) (all journalChange, acks []chan error) {
-	due := time.NewTimer(batchDelay)
+	due := time.NewTimer(lazyDelay)
 	defer due.Stop()
+	allLazy := true
 	for more := true; more; {
 		all.put, all.drop = append(all.put, c.put...), append(all.drop, c.drop...)
 		if c.ack != nil {
 			acks = append(acks, c.ack)
 		}
-		if len(r.in) == 0 && (!linger || len(acks) > 0) {
+		if allLazy && !c.lazy {
+			allLazy = false
+			due.Reset(batchDelay)
+		}
+
+		awaitsMore := allLazy || (linger && len(acks) == 0)
+		if len(r.in) == 0 && !awaitsMore {
 			break
 		}
 		select {
@@ -101,6 +113,11 @@ func writeBatch(ctx context.Context, record Record, c journalChange) error {
 
 func (r *recorder) put(outs ...core.Output) { r.in <- journalChange{put: outs} }
 func (r *recorder) drop(id core.ID)         { r.in <- journalChange{drop: []core.ID{id}} }
+
+// putLazily is put for an entry whose loss in a kill only repeats a write. It shares the commit of the changes that follow it.
+func (r *recorder) putLazily(out core.Output) {
+	r.in <- journalChange{put: []core.Output{out}, lazy: true}
+}
 
 // commit writes outs and waits for the result.
 func (r *recorder) commit(outs []core.Output) error {

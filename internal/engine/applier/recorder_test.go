@@ -2,6 +2,7 @@ package applier
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,4 +50,38 @@ func TestRecorderBatchesOnlyTheOutcomesOfALargeRun(t *testing.T) {
 		}
 		expect("at the end", 3, 109)
 	})
+}
+
+func TestRecorderStoresLazyChangesWithTheNextCommitOrAfterTheirDelay(t *testing.T) {
+	for name, flush := range map[string]func(*recorder){
+		"the delay":            func(*recorder) { time.Sleep(lazyDelay) },
+		"a prompt change":      func(r *recorder) { r.put() },
+		"a commit of the plan": func(r *recorder) { _ = r.commit(nil) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var commits []int
+			r := startRecorder(t.Context(), func(_ context.Context, put []core.Output, _ []core.ID) error {
+				commits = append(commits, len(put))
+				return nil
+			}, func(err error) { t.Error(err) })
+
+			for range 5 {
+				r.putLazily(core.Output{})
+				synctest.Wait()
+			}
+			flush(r)
+			synctest.Wait()
+			if !slices.Equal(commits, []int{5}) {
+				t.Errorf("after %s, the commits have stored %v outputs, want 5 in one", name, commits)
+			}
+
+			r.putLazily(core.Output{})
+			if err := r.close(); err != nil {
+				t.Fatal(err)
+			}
+			if !slices.Equal(commits, []int{5, 1}) {
+				t.Errorf("at the end, the commits have stored %v outputs, want 5 and 1", commits)
+			}
+		})
+	}
 }

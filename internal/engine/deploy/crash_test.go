@@ -70,10 +70,19 @@ func (t *crashingTarget) Delete(ctx context.Context, ref extension.Ref) error {
 }
 
 // This is TestDeployResumesAfterCrashAtAnyCall against a real API server, with and without an owner. Without
-// one, a crash right after an apply leaves an object with neither an owner mark nor a recorded UID.
+// one, a crash right after an apply leaves an object with neither an owner mark nor a recorded UID. A recipe stores its progress
+// last, so its crash leaves several objects without a recorded UID.
 func TestDeployResumesAfterCrashOnRealCluster(t *testing.T) {
-	for _, owned := range []bool{false, true} {
-		t.Run(fmt.Sprintf("owned %t", owned), func(t *testing.T) {
+	for name, c := range map[string]struct {
+		owner    core.ID
+		kind     string
+		minCalls int
+	}{
+		"without an owner": {minCalls: 8},
+		"with an owner":    {owner: owner, minCalls: 8},
+		"as a recipe":      {owner: owner, kind: "template", minCalls: 6},
+	} {
+		t.Run(name, func(t *testing.T) {
 			r := newClusterFixture(t)
 			text := templateJSON(`"parameters":{"g":{"type":"string","defaultValue":"[newGuid()]"}},"resources":{` +
 				cm("a", `{"g":"[parameters('g')]"}`, "") + `,` +
@@ -117,9 +126,7 @@ func TestDeployResumesAfterCrashOnRealCluster(t *testing.T) {
 						},
 					},
 				}
-				if owned {
-					q.Owner = owner
-				}
+				q.Owner, q.Kind = c.owner, c.kind
 				for attempt := 1; ; attempt++ {
 					q.Previous = j.previous()
 					_, err := e.Deploy(t.Context(), q)
@@ -161,8 +168,9 @@ func TestDeployResumesAfterCrashOnRealCluster(t *testing.T) {
 				return strings.Join(lines, "\n"), m.n
 			}
 			want, calls := deployWithCrash(0, false)
-			if strings.Contains(want, "old") || !strings.Contains(want, "m/s Made") || calls < 8 {
-				t.Fatalf("uninterrupted run: got %d calls and state %s, want at least 8 calls, m/s created and old deleted", calls, want)
+			if strings.Contains(want, "old") || !strings.Contains(want, "m/s Made") || calls < c.minCalls {
+				t.Fatalf("uninterrupted run: got %d calls and state %s, want at least %d calls, m/s created and old deleted",
+					calls, want, c.minCalls)
 			}
 			for _, late := range []bool{false, true} {
 				for at := 1; at <= calls; at++ {

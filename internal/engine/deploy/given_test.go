@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/applier"
@@ -71,6 +73,46 @@ func TestItemsResumeTheJournalOfATemplate(t *testing.T) {
 	}
 	if value := core.StringAt(got.States["a"].Properties, "data", "value"); value != "1" {
 		t.Errorf("the state of a has the value %q, want that which the first attempt wrote", value)
+	}
+}
+
+func TestObjectsOfARecipeShareACommitAfterTheirPlan(t *testing.T) {
+	const hook = applier.HookPrefix + "b"
+	for name, c := range map[string]struct {
+		kind, second string
+		want         []int
+	}{
+		"a recipe":             {"template", "b", []int{3, 3}},
+		"a recipe with a hook": {"helm", hook, []int{3, 2, 1}},
+		"a stack":              {"", "b", []int{3, 1, 1, 1}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newFixture(t)
+			s.base.Owner, s.base.Kind = owner, c.kind
+			s.backend.before = func(call string) error {
+				if !strings.HasPrefix(call, "apply") {
+					return nil
+				}
+				if len(s.j.previous()) != 3 {
+					t.Errorf("%s: %s precedes the commit of the plan", name, call)
+				}
+				time.Sleep(time.Millisecond)
+				return nil
+			}
+
+			second := givenConfigMap("b", "", "a")
+			second.Name = c.second
+			if _, err := s.applyItems(givenConfigMap("a", ""), second, givenConfigMap("c", "", c.second)); err != nil {
+				t.Fatal(err)
+			}
+			var entries []int
+			for _, commit := range s.j.commits {
+				entries = append(entries, len(strings.Fields(commit)))
+			}
+			if !slices.Equal(entries, c.want) {
+				t.Errorf("%s: got the commits %q, want %v entries in them", name, s.j.commits, c.want)
+			}
+		})
 	}
 }
 
