@@ -14,7 +14,12 @@ import (
 const (
 	maxMessages     = 10000   // per lease; a deployment logs two per resource
 	maxMessageBytes = 2 << 10 // bytes
-	flushDelay      = 100 * time.Millisecond
+)
+
+// A line is stored within flushDelay. One that only records a step, and is no event, waits up to noteDelay for a write that it can share.
+const (
+	flushDelay = 100 * time.Millisecond
+	noteDelay  = 500 * time.Millisecond
 )
 
 // messageBuffer batches a controller's log lines into few writes.
@@ -23,7 +28,9 @@ type messageBuffer struct {
 	mu      sync.Mutex
 	count   int
 	pending []store.Message
-	timer   *time.Timer
+	// timer flushes the pending lines at the time due.
+	timer *time.Timer
+	due   time.Time
 	// writing serialises writes, so that lines keep their order.
 	writing sync.Mutex
 }
@@ -48,13 +55,29 @@ func (j *Job) Report(line step.Line) {
 		text = "(log truncated: too many messages)"
 	}
 	l.pending = append(l.pending, store.Message{Time: j.pool.opts.Now(), Text: text})
-	if l.timer == nil {
-		l.timer = time.AfterFunc(flushDelay, func() {
-			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-			defer cancel()
-			l.flush(ctx)
-		})
+	if line.Reason == "" && line.Event == nil {
+		l.flushWithin(noteDelay)
+	} else {
+		l.flushWithin(flushDelay)
 	}
+}
+
+// flushWithin schedules a flush, unless one is due earlier. The caller must hold l.mu.
+func (l *messageBuffer) flushWithin(delay time.Duration) {
+	due := time.Now().Add(delay)
+	if l.timer != nil {
+		if l.due.Before(due) {
+			return
+		}
+		l.timer.Stop()
+	}
+
+	l.due = due
+	l.timer = time.AfterFunc(delay, func() {
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		defer cancel()
+		l.flush(ctx)
+	})
 }
 
 // flush stores the buffered lines. If that fails, it retains them for the next flush, unless the worker has
