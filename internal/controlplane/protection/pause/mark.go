@@ -129,6 +129,7 @@ func (s *Service) writeMark(ctx context.Context, found clusterMark, next mark) (
 	case err != nil:
 		return &clusterError{error: fmt.Errorf("cannot write the StoreMark %s: %w", s.o.Mark, err), compared: true}
 	}
+	s.written.Store(&next)
 	return nil
 }
 

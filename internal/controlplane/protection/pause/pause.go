@@ -57,6 +57,8 @@ type Service struct {
 	// markError is why the last attempt to read or write the cluster's mark has failed, or nil.
 	markError atomic.Pointer[clusterError]
 	resumed   atomic.Pointer[time.Time]
+	// written is the mark that this process has last given to the cluster.
+	written atomic.Pointer[mark]
 }
 
 // view is the stored state, with the comparison that confirms it.
@@ -77,6 +79,7 @@ func New(o Options) *Service {
 	s := &Service{o: o}
 	s.table = records.Table[state]{Type: recordType, Noun: "store mark", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
 	s.resumed.Store(new(time.Time))
+	s.written.Store(new(mark))
 
 	reread := func(ctx context.Context, v view, _ []core.ID) (view, error) {
 		stored, err := s.readRecord(ctx)
@@ -177,13 +180,35 @@ func (s *Service) keepMarks(ctx context.Context, changes *changefeed.Subscriptio
 			return
 		}
 
+		var err error
+		if advance, err = s.awaitChange(ctx, changes); err != nil {
+			return
+		}
+	}
+}
+
+// awaitChange waits until the marks must be compared, and reports whether they must also advance. A stored mark that this process has
+// given to the cluster needs no comparison. That of another replica does, because the replica may have died between its two writes.
+func (s *Service) awaitChange(ctx context.Context, changes *changefeed.Subscription) (advance bool, _ error) {
+	for {
 		batch, err := changes.NextMatch(ctx, func(c store.Change) bool { return isProgress(c) || changesRecord(c) })
 		if err != nil {
-			return
+			return false, err
 		}
 		advance = batch.Reset
 		for _, c := range batch.Changes { // A mark covers the changes before it, whichever replica has stored it.
 			advance = isProgress(c) || (advance && !changesRecord(c))
+		}
+		if advance || batch.Reset {
+			return advance, nil
+		}
+
+		stored, err := s.readRecord(ctx)
+		if err != nil { // The comparison retries the read.
+			return false, ctx.Err()
+		}
+		if stored.Summary.Mark != *s.written.Load() {
+			return false, nil
 		}
 	}
 }

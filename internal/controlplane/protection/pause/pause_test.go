@@ -5,7 +5,9 @@ import (
 	"errors"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -191,6 +193,45 @@ func TestReplicaThatAdvancesBetweenTheReadsPausesNothing(t *testing.T) {
 		return w.cluster, nil
 	}
 	w.want(New(slow), "")
+}
+
+func TestMarkCostsOneReadAndOneWriteUnlessAnotherReplicaHasStoredIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.advance(1)
+		go New(w.o).keepMarks(t.Context(), w.o.Feed.SubscribeFromNow())
+		requestsAfter := func(change func()) (verbs []string) {
+			time.Sleep(time.Minute)
+			change()
+			time.Sleep(time.Minute)
+			for _, a := range w.cluster.Actions() {
+				verbs = append(verbs, a.GetVerb())
+			}
+			return verbs
+		}
+		want := []string{"get", "update"}
+
+		got := requestsAfter(func() {
+			w.cluster.ClearActions()
+			w.put(core.Resource{ID: core.GroupID("shop")})
+		})
+		if !slices.Equal(got, want) {
+			t.Errorf("a write has caused the requests %v, want %v", got, want)
+		}
+
+		got = requestsAfter(func() {
+			w.cluster.ClearActions()
+			replica := New(w.o)
+			stored, err := replica.readRecord(t.Context())
+			w.must(err)
+			stored.Summary.Mark.Generation++
+			_, err = replica.table.Put(t.Context(), stored.Row, stored.Summary)
+			w.must(err)
+		})
+		if !slices.Equal(got, want) {
+			t.Errorf("a mark that another replica has only stored has caused the requests %v, want %v", got, want)
+		}
+	})
 }
 
 func TestUnreadableMarkPausesNothingAndIsReported(t *testing.T) {
