@@ -13,6 +13,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -117,6 +118,62 @@ func addNeighbours(t *testing.T, c *clustertest.Cluster, namespace string, count
 	}
 }
 
+// provisionExtender writes a resource, and waits until its run has succeeded.
+func provisionExtender(t *testing.T, p *process, id, body string) {
+	t.Helper()
+	operation := p.must(201, "PUT", id, body).header.Get("Azure-AsyncOperation")
+	p.until("the run has ended", func() bool {
+		end := p.must(200, "GET", operation, "", "Prefer", "wait=10")
+		if end.body["status"] == "Failed" {
+			t.Fatalf("the run for %s has failed: %s", body, end.raw)
+		}
+		return end.body["status"] == "Succeeded"
+	})
+}
+
+func TestANewDatabaseReadsOnlyItsEarlierObjectsAndItsClaimsOnce(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t)
+	namespace := c.Namespace(t, "first-run")
+	log, kubeconfig := logRequests(t, c)
+	p := launch(t, t.TempDir(), "--kubeconfig", kubeconfig)
+	template := templateFile(t, recipes.Recipe{Dir: "postgresql"}.Template())
+	p.must(200, "PUT", group+ucp, `{}`)
+	p.must(200, "PUT", fleetEnvironment+ucp, environmentWithRecipe(namespace, "template", template))
+
+	all := log.during(func() {
+		provisionExtender(t, p, extender("new"), fmt.Sprintf(`{"properties":{"environment":%q}}`, fleetEnvironment))
+	})
+
+	// After the last apply, the reads that protect the volume mingle with those of the monitors.
+	var requests []string
+	applied := 0
+	for _, e := range all {
+		if strings.Contains(e.request, "/namespaces/"+namespace+"/") {
+			requests = append(requests, e.request)
+		}
+		if strings.HasPrefix(e.request, "PATCH") && strings.Contains(e.request, namespace) {
+			applied = len(requests)
+		}
+	}
+	requests = requests[:applied]
+
+	for pattern, limit := range map[string]int{
+		`^GET .*/services/`:               0,
+		`^GET .*/configmaps/`:             2,
+		`^GET .*/statefulsets/`:           2,
+		`^GET .*/persistentvolumeclaims.`: 2, // One lists them by their labels, and one asks for the first by its name.
+		`dryRun=All`:                      3,
+		``:                                19,
+	} {
+		matches := regexp.MustCompile(pattern).MatchString
+		found := slices.DeleteFunc(slices.Clone(requests), func(request string) bool { return !matches(request) })
+		if len(found) > limit {
+			t.Errorf("%d requests match %q, want at most %d:\n%s", len(found), pattern, limit, strings.Join(found, "\n"))
+		}
+	}
+}
+
 func TestTheRequestsOfARunDoNotGrowWithItsNeighbours(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t)
@@ -142,16 +199,7 @@ func TestTheRequestsOfARunDoNotGrowWithItsNeighbours(t *testing.T) {
 			{"a smaller volume", `{"image":"registry.example.com/redis:next","storage":"1Gi"}`, 6},
 		} {
 			body := fmt.Sprintf(`{"properties":{"environment":%q,"recipe":{"parameters":%s}}}`, fleetEnvironment, run.parameters)
-			all := log.during(func() {
-				operation := p.must(201, "PUT", id, body).header.Get("Azure-AsyncOperation")
-				p.until("the run has ended", func() bool {
-					end := p.must(200, "GET", operation, "", "Prefer", "wait=10")
-					if end.body["status"] == "Failed" {
-						t.Fatalf("%s has failed: %s", run.name, end.raw)
-					}
-					return end.body["status"] == "Succeeded"
-				})
-			})
+			all := log.during(func() { provisionExtender(t, p, id, body) })
 
 			var reads, writes []string
 			for _, e := range all {

@@ -165,6 +165,7 @@ func (it *Item) Resource(body map[string]any) extension.Resource {
 	res.Properties = body
 	res.Owner = it.r.req.Owner
 	res.HashKey = it.r.req.HashKey
+	res.ProbablyNew = it.r.mode == Write && !res.Owner.IsZero() && len(it.r.previous) == 0
 	res.Batch = it.r.req.Batch
 	res.Conflicts = it.r.req.Conflicts
 	res.Conflicts.LastApplied = it.r.lastApplied

@@ -41,6 +41,8 @@ type Resource struct {
 	UID string
 	// Recorded is the whole reference that an earlier run recorded, for targets that keep evidence in it.
 	Recorded Ref
+	// ProbablyNew reports that the owner has recorded nothing yet. It saves Preview a read unless the resource exists after all.
+	ProbablyNew bool
 	// HashKey is the owner's secret key for [Ref].Applied. Without it, a value that reading does not return counts as changed.
 	HashKey []byte
 	// Record, if set, stores a reference durably. A target that cannot mark every resource calls it before it writes.

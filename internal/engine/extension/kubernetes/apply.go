@@ -69,6 +69,10 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 	if err != nil {
 		return extension.State{}, err
 	}
+	if a.withoutClaims, err = t.isNewSetWithoutClaims(ctx, a, r, read); err != nil {
+		return extension.State{}, err
+	}
+
 	var replaced extension.State // The caller must record a new UID even if the rest fails.
 	successor, err := t.prepareVolumes(ctx, a, read)
 	if successor != nil {

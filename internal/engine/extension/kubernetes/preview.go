@@ -93,6 +93,11 @@ func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.S
 	if r.Mode == extension.WhatIf {
 		return t.previewAsApplied(ctx, a)
 	}
+	if r.ProbablyNew {
+		if s, ok := t.previewCreation(ctx, a); ok {
+			return s, nil
+		}
+	}
 	live, err := t.readForPreview(ctx, a)
 	if err != nil {
 		return extension.State{}, err
@@ -161,6 +166,9 @@ func (t *Target) compare(ctx context.Context, a objectHandle, live *unstructured
 func (t *Target) previewCreation(ctx context.Context, a objectHandle) (extension.State, bool) {
 	o := a.object.DeepCopy()
 	SetOwner(o, a.owner)
+	if prepareSecret(o, nil) != nil {
+		return extension.State{}, false
+	}
 	o.SetResourceVersion(onlyIfAbsent)
 	preview, created, err := t.c.apply(ctx, a, o, true)
 	switch {

@@ -95,6 +95,21 @@ func (t *Target) readForVolumes(ctx context.Context, a objectHandle) (*unstructu
 	return live, nil
 }
 
+// isNewSetWithoutClaims reports whether a write creates the StatefulSet of a recipe, and finds no earlier claims for it. The live object
+// is that of [Target.readForVolumes].
+func (t *Target) isNewSetWithoutClaims(
+	ctx context.Context, a objectHandle, r extension.Resource, live *unstructured.Unstructured,
+) (bool, error) {
+	if !a.isSetOfRecipe() || live != nil || r.UID != "" {
+		return false, nil
+	}
+	earlier, err := t.claimsToSettle(ctx, a, a.object, a.object)
+	if err != nil {
+		return false, err
+	}
+	return len(earlier) == 0, nil
+}
+
 // prepareVolumes keeps the sizes that an object's volumes have reached, and marks the claims of removed replicas. It also checks the update
 // of a recipe's StatefulSet, and resizes its claims. It returns the StatefulSet if it has created it again, even with an error.
 func (t *Target) prepareVolumes(ctx context.Context, a objectHandle, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
@@ -215,6 +230,9 @@ func (c *proxyCall) settleBeforeUpdate(ctx context.Context, live, next *unstruct
 // settleClaims brings the claims of a StatefulSet in line with it after any write. It does nothing for other objects.
 func (t *Target) settleClaims(ctx context.Context, a objectHandle, set *unstructured.Unstructured) error {
 	if !a.isSetOfRecipe() && claimsToDelete(set) == nil {
+		return nil
+	}
+	if a.withoutClaims { // Its controller creates them as it declares them.
 		return nil
 	}
 	claims, err := t.claimsToSettle(ctx, a, set, set)

@@ -58,6 +58,8 @@ type objectHandle struct {
 	inRelease bool
 	// condition is awaited although the object has no annotation for it.
 	condition string
+	// withoutClaims is true if the write has just found that a new StatefulSet has no earlier claims to take over or to settle.
+	withoutClaims bool
 }
 
 func (a objectHandle) manager() string {

@@ -115,7 +115,7 @@ func (t *Target) describeWrite(
 	if a.gvk == claimKind && live != nil {
 		w.Claims = append(w.Claims, w.Object)
 	}
-	if !isStatefulSet(a.gvk) {
+	if !isStatefulSet(a.gvk) || a.withoutClaims {
 		return w
 	}
 	claims, _ := t.usedClaims(ctx, desired) // They only lead to a warning, and not every role may list them.
