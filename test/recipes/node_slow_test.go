@@ -45,15 +45,47 @@ func TestRabbitMQRaisesItsLimitAndIsProbedWithEitherTool(t *testing.T) {
 	r.mustPrint("header=; "+scrape, "401")
 	r.mustPrint(`header="Authorization: Basic $(printf %s "$USERNAME:$PASSWORD" | base64 -w 0)\r\n"; `+scrape, "200")
 
-	probe, err := os.ReadFile(bundled("rabbitmq/ready.sh"))
-	if err != nil {
-		t.Fatal(err)
+	const missing, starved, inMinority = "exit 127", "exec sleep 20", "echo '{ok, lacks_majority}'"
+	for _, c := range []rabbitProbe{
+		{name: "only rabbitmqctl", erlCall: missing, last: "has", want: "ready"},
+		{name: "only erl_call", rabbitmqctl: missing, last: "has", want: "ready"},
+		{name: "no tool", erlCall: missing, rabbitmqctl: missing, last: "has", want: "does not say"},
+		{name: "a starved erl_call", erlCall: starved, rabbitmqctl: missing, last: "has", want: "ready"},
+		{name: "a starved rabbitmqctl", erlCall: missing, rabbitmqctl: starved, last: "has", want: "ready"},
+		{name: "a starved tool and no earlier answer", erlCall: starved, want: "does not say"},
+		{name: "a lost majority", erlCall: inMinority, last: "has", want: "not connected"},
+		{name: "a starved tool in a minority", erlCall: starved, last: "lacks", want: "not connected"},
+	} {
+		c.check(r)
 	}
-	const noCall, noControl = "erl_call() { return 127; }\n", "timeout() { return 127; }\n"
-	for missing, want := range map[string]bool{noCall: true, noControl: true, noCall + noControl: false} {
-		if _, err := r.pod(0).Exec(`bash -c "$1"`, missing+string(probe)); (err == nil) != want {
-			t.Errorf("with %q, the probe gives %v, want it to succeed: %t", missing, err, want)
-		}
+
+	r.exec(0, `rabbitmqctl eval '[sys:suspend(P) || P <- processes(), {ranch_conns_sup, _, _} <- [proc_lib:translate_initial_call(P)]].'`)
+	rabbitProbe{name: "a starved tool and a broker that hangs", erlCall: starved, last: "has", want: "does not answer its clients"}.check(r)
+}
+
+// rabbitProbe is one run of RabbitMQ's readiness probe.
+type rabbitProbe struct {
+	name string
+	// erlCall and rabbitmqctl are scripts that take the place of these tools, unless they are empty.
+	erlCall, rabbitmqctl string
+	// last is the answer that an earlier run has stored.
+	last string
+	// want is a part of the probe's message, or "ready".
+	want string
+}
+
+// check gives the probe a file of its own for the last answer, because the pod's probe runs meanwhile.
+func (p rabbitProbe) check(r running) {
+	r.Helper()
+	got, err := r.pod(0).Exec(`own=$(mktemp -d)
+		mock() { [[ -z $2 ]] || { printf '#!/bin/sh\n%s\n' "$2" >"$own/$1"; chmod +x "$own/$1"; }; }
+		mock erl_call "$1"; mock rabbitmqctl "$2"; printf %s "$3" >"$own/majority"
+		! PATH=$own:$PATH bash -c "${READY_SCRIPT//\/tmp\/majority/$own/majority}" || echo ready`, p.erlCall, p.rabbitmqctl, p.last)
+	if err != nil {
+		r.Fatal(err)
+	}
+	if !strings.Contains(got, p.want) {
+		r.Errorf("with %s, the probe says %q, want %q", p.name, got, p.want)
 	}
 }
 
