@@ -1,6 +1,11 @@
 # Replaces all databases, and keeps the resource's user. mongorestore cannot leave out or rename anything while it replays
 # the operations in a dump, so the backup is first restored to a server in this pod. That also proves that it is usable.
 set -euo pipefail
+if [[ -e FORMAT && $(<FORMAT) != 1 ]]; then
+  echo "The backup has format $(<FORMAT), but this version of the recipe reads only format 1: update the recipe. Nothing was changed." >&2
+  exit 1
+fi
+
 export SOURCE=$DATABASE
 [[ ! -e DATABASE ]] || SOURCE=$(<DATABASE)
 run() { printf '%s\n' "$1" >step.js && mongosh --quiet --nodb --eval 'void disableTelemetry()' --file step.js; }
@@ -15,11 +20,12 @@ jobs=$((memory == 0 || memory >= 1536 ? 4 : memory < 1024 ? 1 : (memory - 512) /
 
 # The throwaway server and the tools must fit into the memory limit of the resource's server together. So the server keeps its cache mostly
 # empty, and below 2 GiB the tools collect their garbage early. With a smaller cache, the server would refuse large documents.
+# Its sessions last a day, so that the cursors of the export outlast a stall of the last load.
 ((memory >= 2048)) || export GOGC=10
 echo "progress: loading a throwaway server"
 mkdir trial
 mongod --dbpath trial --bind_ip 127.0.0.1 --port 27018 --nounixsocket --wiredTigerCacheSizeGB 0.25 --logpath trial.log \
-  --wiredTigerEngineConfigString eviction_target=25 \
+  --wiredTigerEngineConfigString eviction_target=25 --setParameter localLogicalSessionTimeoutMinutes=1440 \
   --setParameter maxNumActiveUserIndexBuilds=$jobs --setParameter maxIndexBuildMemoryUsageMegabytes=$((jobs == 1 ? 50 : 200)) &
 trial=$!
 trap 'kill $trial' EXIT
@@ -27,7 +33,7 @@ until (: </dev/tcp/127.0.0.1/27018) 2>/dev/null; do
   kill -0 $trial
   sleep 0.2
 done
-mongorestore --port 27018 --stopOnError --oplogReplay --gzip --archive=databases.archive.gz
+mongorestore --port 27018 --stopOnError --bypassDocumentValidation --oplogReplay --gzip --archive=databases.archive.gz
 run '
 const { SOURCE, DATABASE, USERNAME } = process.env;
 const trial = new Mongo("mongodb://127.0.0.1:27018/").getDB("admin");
@@ -42,10 +48,17 @@ const logins = [{ user: USERNAME }, { "roles.role": { $in: ["root", "radialOwner
 trial.getCollection("system.users").deleteMany({ db: "admin", $or: logins });
 trial.getCollection("system.roles").deleteMany({ db: "admin", role: "radialOwner" });'
 if declare -F check_space >/dev/null; then check_space; fi # radial backup restore defines it if it has measured the volume.
-echo "progress: exporting the verified data"
-mongodump --port 27018 --numParallelCollections=$jobs --archive | gzip -1 >checked.archive.gz
-kill $trial # The last load needs its memory.
-trap - EXIT
+
+# The last load must not run out of memory, so only a large pod keeps the throwaway server for it. A smaller one needs a file in between.
+export GOGC=10
+verified=(mongodump --port 27018 --numParallelCollections=$jobs --archive)
+if ((memory < 2048)); then
+  echo "progress: exporting the verified data"
+  "${verified[@]}" | compress >checked.archive.gz
+  verified=(gzip -dc checked.archive.gz)
+  kill $trial
+  trap - EXIT
+fi
 
 # The server has the user radial_admin if the resource's own is no administrator. The tools start much faster than the shell.
 export LOGIN=radial_admin SECRET=$INTERNAL_KEY
@@ -64,5 +77,6 @@ for (const { name } of primary.runCommand({ listDatabases: 1 }).databases) {
 echo "progress: loading the databases"
 rename=()
 [[ $SOURCE == "$DATABASE" ]] || rename=(--nsFrom="$(literal "$SOURCE").*" --nsTo="$(literal "$DATABASE").*")
-mongorestore --host="$NAME/$HOST" --username="$LOGIN" --authenticationDatabase=admin --stopOnError --bypassDocumentValidation \
-  --numParallelCollections=$jobs --nsExclude='config.*' "${rename[@]}" --gzip --archive=checked.archive.gz <<<"$SECRET"
+"${verified[@]}" |
+  mongorestore --host="$NAME/$HOST" --username="$LOGIN" --authenticationDatabase=admin --stopOnError --bypassDocumentValidation \
+    --numParallelCollections=$jobs --nsExclude='config.*' "${rename[@]}" --archive=/dev/fd/3 3<&0 <<<"$SECRET"

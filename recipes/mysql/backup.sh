@@ -63,25 +63,6 @@ set_stale_views_aside() {
   done < <(awk -F '\t' 'tolower($3) == "error" && !seen[$1]++ { print $1 }' <<<"$checks")
 }
 
-# compress gives pieces of its input to a gzip for each core, because one is slower than the dump. Their results in a row are one gzip file.
-# The file LENGTH gets the size of the input.
-compress() {
-  local pieces jobs begun=0 ended=0 length=0 started=()
-  pieces=$(mktemp -d) && jobs=$(($(nproc) < 4 ? $(nproc) : 4)) || return
-  finish() { wait "${started[ended]}" && cat "$pieces/$ended.gz" && rm "$pieces/$ended.gz" && ((++ended)); }
-
-  while true; do
-    head -c 8M >"$pieces/$begun" || return
-    [[ -s $pieces/$begun ]] || break
-    length=$((length + $(wc -c <"$pieces/$begun")))
-    ((begun - ended < jobs)) || finish || return
-    gzip -1 -n "$pieces/$begun" &
-    started[begun++]=$!
-  done
-  while ((ended < begun)); do finish || return; done
-  rm -r "$pieces" && echo $length >LENGTH
-}
-
 # row_queries prints two queries for each table. One returns the beginning of an INSERT, and the other a line of values for each row.
 row_queries() {
   sql <<'SQL'

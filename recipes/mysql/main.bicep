@@ -154,7 +154,7 @@ var product Product = {
 var scripts = {
   start: script('${loadTextContent('peers.sh')}${loadTextContent('start.sh')}')
   ready: script(loadTextContent('ready.sh'))
-  backup: script(loadTextContent('backup.sh'))
+  backup: script('${loadTextContent('../shared/compress.sh')}${loadTextContent('backup.sh')}')
   identify: script(loadTextContent('identify.sh'))
   restore: script(loadTextContent('restore.sh'))
   verify: script(loadTextContent('verify.sh'))

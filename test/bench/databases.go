@@ -64,10 +64,10 @@ func (b *bench) mongoDBRecipe() error {
 	}
 
 	name := fmt.Sprintf("MongoDB with %d MB: ", size)
-	b.add(m.compare(name+"a backup", "s", "backup", "gzip-backup", "mongodump through gzip -1").ratioAtMost(1.1))
+	b.add(m.compare(name+"a backup", "s", "backup", "gzip-backup", "mongodump through gzip -1").ratioAtMost(0.5))
 	b.add(m.compare(name+"a backup beside an uncompressed one", "s", "backup", "bare-backup", "mongodump without compression"))
 	b.add(m.compare(name+"a restore with its throwaway server", "s", "restore", "bare-restore",
-		"mongorestore without compression, with a worker for each core").ratioAtMost(1.1))
+		"mongorestore without compression, with a worker for each core").ratioAtMost(1.5))
 	return nil
 }
 

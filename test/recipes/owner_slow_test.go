@@ -3,8 +3,9 @@
 package recipes_test
 
 import (
-	"os"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/testenv/wait"
@@ -51,11 +52,9 @@ func (r running) wantAdministrator(index int, want bool) {
 // runScript runs a script of the recipe in a folder of the first pod, which has the variables of a backup's pod.
 func (r running) runScript(name string) {
 	r.Helper()
-	script, err := os.ReadFile(bundled(r.dir, name))
-	if err != nil {
-		r.Fatal(err)
-	}
-	r.exec(0, `mkdir -p /tmp/backup && cd /tmp/backup && bash -c "$1"`, string(script))
+	var settings corev1.ConfigMap
+	r.c.Get("ConfigMap", r.Recipe.Name+"-backup", &settings)
+	r.exec(0, `mkdir -p /tmp/backup && cd /tmp/backup && bash -c "$1"`, settings.Data[name])
 }
 
 func TestAnUnprivilegedOwnerHasOnlyItsDatabase(t *testing.T) {

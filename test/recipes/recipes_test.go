@@ -48,7 +48,7 @@ func TestServerScriptsAreValidAsContainerCommands(t *testing.T) {
 			continue
 		}
 		scripts, _ := fs.Glob(recipes.Files(), r.Dir+"/*.sh") // The pattern is valid.
-		for _, name := range append(scripts, "job.sh") {
+		for _, name := range append(scripts, "job.sh", "shared/compress.sh") {
 			if out, err := exec.Command("bash", "-n", bundled(name)).CombinedOutput(); err != nil {
 				t.Errorf("%s: %v: %s", name, err, out)
 			}
