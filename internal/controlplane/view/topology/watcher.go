@@ -203,7 +203,7 @@ func connect(ctx context.Context, resolver extension.Resolver, s watchKey) (none
 	if err != nil {
 		return none, err
 	}
-	client, namespaced, err := target.ClientForKind(ctx, schema.GroupKind{Group: s.group, Kind: s.kind})
+	client, namespaced, err := target.TrimmingClientForKind(ctx, schema.GroupKind{Group: s.group, Kind: s.kind})
 	switch {
 	case errors.Is(err, extension.ErrNotServed):
 		return none, listwatch.ErrNotServed

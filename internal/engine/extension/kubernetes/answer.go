@@ -40,7 +40,11 @@ func checkKind(o *unstructured.Unstructured, want schema.GroupKind) error {
 
 // clientOf returns a client for the objects of a kind in all namespaces, which refuses to read objects of other kinds.
 func (c *Cluster) clientOf(gvk schema.GroupVersionKind, resource string) kindClient {
-	all := c.dynamic.Resource(gvk.GroupVersion().WithResource(resource))
+	return newKindClient(c.dynamic, gvk, resource)
+}
+
+func newKindClient(through dynamic.Interface, gvk schema.GroupVersionKind, resource string) kindClient {
+	all := through.Resource(gvk.GroupVersion().WithResource(resource))
 	return kindClient{all, all, gvk.GroupKind()}
 }
 

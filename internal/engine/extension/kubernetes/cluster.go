@@ -44,6 +44,8 @@ type Cluster struct {
 	dynamic dynamic.Interface
 	rest    rest.Interface
 	o       Options
+	// trimming is like dynamic, but leaves out managedFields.
+	trimming dynamic.Interface
 
 	mu    sync.Mutex
 	kinds map[schema.GroupVersion]map[string]kind // This is the discovery cache, keyed by kind name.
@@ -69,10 +71,14 @@ func New(name string, config *rest.Config, o Options) (*Cluster, error) {
 	}
 	client.Transport = outageReporter{client.Transport}
 	c := &Cluster{name: name, host: config.Host, o: o, kinds: map[schema.GroupVersion]map[string]kind{}}
-	if c.rest, err = newRESTClient(config, client); err != nil {
+	if c.rest, err = newRESTClient(config, client, unmarshalObject); err != nil {
 		return nil, invalidConfigError(name)
 	}
-	c.dynamic = dynamic.New(c.rest)
+	trimming, err := newRESTClient(config, client, unmarshalTrimmed)
+	if err != nil {
+		return nil, invalidConfigError(name)
+	}
+	c.dynamic, c.trimming = dynamic.New(c.rest), dynamic.New(trimming)
 	return c, nil
 }
 
@@ -87,7 +93,7 @@ func (c *Cluster) Name() string { return c.name }
 
 // WithName returns a Cluster that shares the connection but uses another name in resource IDs.
 func (c *Cluster) WithName(name string) *Cluster {
-	n := &Cluster{name: name, host: c.host, dynamic: c.dynamic, rest: c.rest, o: c.o,
+	n := &Cluster{name: name, host: c.host, dynamic: c.dynamic, trimming: c.trimming, rest: c.rest, o: c.o,
 		kinds: map[schema.GroupVersion]map[string]kind{}}
 	n.id.Store(c.id.Load())
 	return n

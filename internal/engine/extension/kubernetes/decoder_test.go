@@ -25,6 +25,12 @@ func TestObjectDecoderAnswersLikeTheDynamicClients(t *testing.T) {
 		`{"apiVersion":"example.com/v1","kind":"Cart","metadata":{"name":"a"},"items":[{"count":1}]}`,
 		`{"apiVersion":"v1","kind":"Pod","metadata":{"resourceVersion":"7"}}`,
 		`{"apiVersion":"v1","kind":"PodList","items":[{"metadata":{"name":"a"}}]}`,
+		`{"apiVersion":"v1","kind":"PodList","metadata":{"continue":"x"},"items":[]}`,
+		`{"apiVersion":"v1","kind":"PodList","items":[{"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"},"size":2}]}`,
+		`{"apiVersion":"v1","kind":"PodList","items":[{"kind":"Secret","metadata":{"name":"a"}}]}`,
+		`{"apiVersion":"v1","kind":"PodList","items":[null,1]}`,
+		`{"apiVersion":"v1","kind":"PodList","items":null}`,
+		`{"kind":"PodList","items":[]}`,
 		`{"apiVersion":"v1","kind":"Status","metadata":{"name":"a"},"status":"Failure","code":410}`,
 		`{"apiVersion":"a/b/c","kind":"Pod","metadata":{"name":"a"}}`,
 		`{"kind":"Pod","metadata":{"name":"a"}}`,
@@ -33,10 +39,33 @@ func TestObjectDecoderAnswersLikeTheDynamicClients(t *testing.T) {
 	} {
 		for _, target := range targets {
 			want, wantKind, wantErr := general.Decode([]byte(text), nil, target())
-			got, kind, err := objectDecoder{general}.Decode([]byte(text), nil, target())
+			got, kind, err := objectDecoder{general, unmarshalObject}.Decode([]byte(text), nil, target())
 			if !reflect.DeepEqual(got, want) || !reflect.DeepEqual(kind, wantKind) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
 				t.Errorf("%s into %T is %v, %v, %v; want %v, %v, %v", text, target(), got, kind, err, want, wantKind, wantErr)
 			}
+		}
+	}
+}
+
+func TestTrimmingDecoderLeavesOutOnlyTheManagedFieldsOfObjects(t *testing.T) {
+	const (
+		managed = `,"managedFields":[{"manager":"helm","fieldsV1":{"f:spec":{}}}]`
+		object  = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a","generation":2%s},
+			"spec":{"replicas":9007199254740993,"template":{"metadata":{"managedFields":[{}]}}}}`
+		list = `{"apiVersion":"apps/v1","kind":"DeploymentList","metadata":{"continue":"x"},"items":[` + object + `]}`
+	)
+	general := dynamic.ConfigFor(&rest.Config{}).NegotiatedSerializer.SupportedMediaTypes()[0].Serializer
+	for format, target := range map[string]runtime.Object{object: &unstructured.Unstructured{}, list: &unstructured.UnstructuredList{}} {
+		want, _, err := general.Decode(fmt.Appendf(nil, format, ""), nil, target.DeepCopyObject())
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, _, err := objectDecoder{general, unmarshalTrimmed}.Decode(fmt.Appendf(nil, format, managed), nil, target)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("got %v, want %v", got, want)
 		}
 	}
 }

@@ -85,6 +85,19 @@ func (t *Target) inspector(ctx context.Context, gk schema.GroupKind, namespace s
 func (t *Target) ClientForKind(
 	ctx context.Context, gk schema.GroupKind,
 ) (client dynamic.NamespaceableResourceInterface, namespaced bool, err error) {
+	return t.observerOf(ctx, gk, t.c.dynamic)
+}
+
+// TrimmingClientForKind is like [Target.ClientForKind] for a caller that reads many objects, and does not need their managedFields.
+func (t *Target) TrimmingClientForKind(
+	ctx context.Context, gk schema.GroupKind,
+) (client dynamic.NamespaceableResourceInterface, namespaced bool, err error) {
+	return t.observerOf(ctx, gk, t.c.trimming)
+}
+
+func (t *Target) observerOf(
+	ctx context.Context, gk schema.GroupKind, through dynamic.Interface,
+) (client dynamic.NamespaceableResourceInterface, namespaced bool, err error) {
 	if t.guard != extension.Unrestricted {
 		return nil, false, core.Errorf(core.CodeForbidden, "cannot observe cluster %q with the authority of a confined run", t.c.name)
 	}
@@ -95,7 +108,7 @@ func (t *Target) ClientForKind(
 	if gvk.Group == "" && k.resource == "secrets" {
 		return nil, false, core.Errorf(core.CodeForbidden, "cannot observe Secrets in cluster %q: a diagnosis never reads them", t.c.name)
 	}
-	return t.c.clientOf(gvk, k.resource), k.namespaced, nil
+	return newKindClient(through, gvk, k.resource), k.namespaced, nil
 }
 
 // ObjectStatus returns the readiness of an object, by the rules with which a deployment waits for it.
