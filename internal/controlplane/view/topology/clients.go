@@ -48,7 +48,7 @@ func (h *Hub) Clients(ctx context.Context, id core.ID, name string, mayInspect I
 
 	defer m.findEdges()()
 	finder := m.awaitFindings(ctx)
-	m.awaitClusters(ctx, m.withMembers(""))
+	m.awaitClusters(ctx, m.keysFor(Question{}))
 
 	nodes := m.publishedNodes()
 	if err := budget.From(ctx).Need(len(nodes)*trackedBytes + maxClients*clientBytes); err != nil {

@@ -1,8 +1,9 @@
 // Package topology serves the live picture of an installation: its resources, their recipes and their Kubernetes
 // objects, each with its health.
 //
-// All viewers share one model in memory, which exists only while it is in use. It follows the change feed and watches
-// the clusters, and it encodes each changed node once.
+// All viewers and questions share one model in memory, which exists while it is in use and for an hour after that. It follows the
+// change feed and watches the clusters, and it encodes each changed node once. A question about one application reads only the nodes that
+// members.go finds for it.
 //
 // The model is the only source of health, whose rules are in health.go. The topology stream, the graph stream,
 // [Hub.Graph], [Hub.Health] and [Hub.Report] are views of it.
@@ -29,6 +30,9 @@
 // otherwise read mostly the objects of others. Anybody can write any Kubernetes id into a resource, which is why an object must
 // verifiably belong to it. Clients derive no health, so they cannot disagree. A server without replicas is a fact beside the health,
 // because somebody has asked for it, and pipelines wait for Ready.
+//
+// The model outlives its users because no smaller one can decide that an application is ready: a workload in any namespace may name it.
+// That costs the memory and the watches of an open dashboard for an hour, and the first question after that reads everything again.
 //
 // An outline is a second form of a node, and no permission to read, so no other route can show it by mistake. It has the health that
 // administrators see, so that a release which waits ends in the same way for them and for a member.

@@ -21,8 +21,8 @@ import (
 
 const (
 	defaultMaxNodes = 50_000
-	// defaultLinger lets the model survive the reload of a page.
-	defaultLinger = 15 * time.Second
+	// defaultLinger spans the pauses between the commands of a working day, each of which would otherwise read the whole installation.
+	defaultLinger = time.Hour
 )
 
 // Options configures a [Hub]. Store, Feed and Outline are required.

@@ -46,8 +46,8 @@ type model struct {
 
 	mu      sync.Mutex
 	records map[string]*record
-	// owned, linked and hosts index the keys of records by their owner, their links and their host name.
-	owned, linked, hosts index
+	// owned, linked, hosts and inApplication index the keys of records by their owner, their links, their host name and their application.
+	owned, linked, hosts, inApplication index
 	// clients indexes the keys of the records with an origin by the resources that they need.
 	clients      index
 	roster       *auth.Roster
@@ -66,7 +66,8 @@ type model struct {
 	findings    map[string]*discovery.Findings
 	newFindings keySet
 
-	nodes map[string]*node
+	nodes   map[string]*node
+	lookups lookups
 	// shown counts the nodes that the topology shows, and objectBytes the objects of the watches.
 	shown, objectBytes *share.Usage
 	// tracker derives the overall health for the readers of the plane.
@@ -83,6 +84,15 @@ type model struct {
 }
 
 type keySet map[string]struct{}
+
+// set adds a key, or removes it.
+func (s keySet) set(key string, present bool) {
+	if present {
+		s[key] = struct{}{}
+	} else {
+		delete(s, key)
+	}
+}
 
 // index maps a key to a sorted list of keys.
 type index map[string][]string
@@ -118,7 +128,8 @@ func newModel(o Options) *model {
 		watches: map[watchKey]*watch{}, events: map[string]string{}, findings: map[string]*discovery.Findings{}, newFindings: keySet{},
 		nodes: map[string]*node{}, readers: index{}, dirty: keySet{}, omitted: map[string]string{}, selections: map[filter]*selection{},
 		shown: share.NewUsage("nodes of the topology", share.SizeFor(o.MaxNodes)), objectBytes: newObjectUsage(maxObjectBytes),
-		tracker: newTracker(), progress: newProgress(), clients: index{}, roster: auth.NewRoster(),
+		tracker: newTracker(), progress: newProgress(), clients: index{}, roster: auth.NewRoster(), inApplication: index{},
+		lookups: newLookups(),
 	}
 	m.pause.Store(int64(maxReadPause))
 	for _, s := range ownerWatchKeys(o.Cluster, "") {
@@ -182,6 +193,9 @@ func (m *model) indexRecord(r *record, present bool) {
 	}
 	for _, l := range r.links {
 		set(m.linked, l.key)
+	}
+	if application := r.application.Value(); application != "" {
+		m.inApplication.set(strings.ToLower(application), r.key, present)
 	}
 	m.indexClient(r, present)
 }
@@ -334,12 +348,9 @@ func (m *model) indexNode(n *node, present bool) {
 		m.readers.set(input, n.key, present)
 	}
 	for _, w := range n.watches {
-		if present {
-			w.users[n.key] = struct{}{}
-		} else {
-			delete(w.users, n.key)
-		}
+		w.users.set(n.key, present)
 	}
+	m.lookups.set(n, present)
 }
 
 func (m *model) currentNotices() (n notices) {

@@ -89,10 +89,8 @@ func (m *model) recordsOf(key string) (records []*record) {
 		}
 	}
 	if add(m.records[key]); len(records) > 0 && records[0].layer == arm.LayerApplication {
-		for _, r := range m.records {
-			if strings.EqualFold(r.application.Value(), key) {
-				add(r)
-			}
+		for _, member := range m.inApplication[key] {
+			add(m.records[member])
 		}
 	}
 	for i := 0; i < len(records); i++ {

@@ -6,17 +6,20 @@ package topology
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
 // maxConfirmed limits the namespaces, and maxConfirmedObjects the objects of each kind in one, that a confirmation reads.
@@ -95,12 +98,12 @@ func (m *model) suppliedTo(application string, nodes []*node) supplied {
 	return all
 }
 
-// pendingIn describes the unregistered nodes that name the application of a question and do not count for its health. failures has
-// those of them that have failed.
-func pendingIn(nodes []*node, r rights, q Question, defaults supplied) (pending, failures []string) {
+// pendingIn describes those of the unregistered nodes that name the application of a question and do not count for its health.
+// failures has those of them that have failed.
+func pendingIn(unregistered []*node, r rights, q Question, defaults supplied) (pending, failures []string) {
 	id, _ := core.ParseID(q.Subject.ID) // It is zero for a question by name.
-	for _, n := range nodes {
-		if n.unregistered == nil || n.full.subject.own.run {
+	for _, n := range unregistered {
+		if n.full.subject.own.run {
 			continue
 		}
 		declared := defaults.expect(n.unregistered)
@@ -165,28 +168,47 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 		return a, nil
 	}
 	id, _ := core.ParseID(q.Subject.ID) // It was read from the store.
-	behind := slices.ContainsFunc(scopes, func(s watchKey) bool { return m.isBehind(ctx, s, declarationOf(id), a.defaults) })
+	doubt := m.doubtAbout(ctx, scopes, declarationOf(id), a.defaults)
 	if err := m.catchUp(ctx, nil); err != nil {
 		return a, err
 	}
-	if a, err = m.answer(ctx, q); behind && len(a.Pending) == 0 {
-		a.addPending([]string{"a workload or a Recipe of the application has just changed"}, nil)
+	if a, err = m.answer(ctx, q); doubt != "" && len(a.Pending) == 0 {
+		a.addPending([]string{doubt}, nil)
 	}
 	return a, err
 }
 
-// isBehind reports whether an object of a scope belongs to an application and differs from what its watch has. If the objects
-// cannot be read, neither can the watch read them, and the health says so.
-func (m *model) isBehind(ctx context.Context, s watchKey, application declaration, defaults supplied) bool {
+// doubtAbout says why the watches of some scopes may be out of date for an application, or returns "". A watch can take a minute to notice
+// that its cluster has gone. If a cluster refuses a list, it refuses the watch too, and the health says so.
+func (m *model) doubtAbout(ctx context.Context, scopes []watchKey, application declaration, defaults supplied) string {
+	for _, s := range scopes {
+		switch behind, err := m.isBehind(ctx, s, application, defaults); {
+		case isRefusal(err):
+		case err != nil:
+			return "cluster " + s.cluster + " does not answer, so the state of the application's workloads may be out of date"
+		case behind:
+			return "a workload or a Recipe of the application has just changed"
+		}
+	}
+	return ""
+}
+
+// isRefusal reports whether a list has failed although its cluster works.
+func isRefusal(err error) bool {
+	return apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || errors.Is(err, listwatch.ErrNotServed) || tooLarge(err)
+}
+
+// isBehind reports whether an object of a scope belongs to an application and differs from what its watch has.
+func (m *model) isBehind(ctx context.Context, s watchKey, application declaration, defaults supplied) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	client, err := connect(ctx, m.o.Resolver, s)
 	if err != nil {
-		return false
+		return false, err
 	}
 	list, err := client.List(ctx, metav1.ListOptions{Limit: maxConfirmedObjects})
 	if err != nil {
-		return false
+		return false, err
 	}
 	for i, item := range list.Items {
 		live := summarize(s, &list.Items[i])
@@ -195,10 +217,10 @@ func (m *model) isBehind(ctx context.Context, s watchKey, application declaratio
 			continue
 		}
 		if known := m.watched(s, s.keyOf("", item.GetName())); known == nil || known.uid != live.uid || known.health != live.health {
-			return true
+			return true, nil
 		}
 	}
-	return false
+	return false, nil
 }
 
 // readsFrom reports whether an object of a scope is a reader in an application.

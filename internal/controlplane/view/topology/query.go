@@ -77,7 +77,7 @@ func (m *model) healthOf(r rights, keys []string) []Health {
 	if r.plane {
 		defer m.mu.Unlock()
 	} else {
-		nodes := m.allNodes()
+		nodes := m.nodesAround(keys)
 		m.mu.Unlock() // A check of rights may read the store.
 		t = r.track(nodes)
 	}
@@ -119,7 +119,7 @@ func (h *Hub) Graph(ctx context.Context, root core.ID, found bool) (each func(yi
 	}
 
 	if found {
-		readers, readerHealths, err := h.readers(ctx, nil, graphFilter(root).matches, true)
+		readers, readerHealths, err := h.readers(ctx, nil, graphFilter(root), true)
 		if err != nil {
 			return nil, err
 		}

@@ -17,7 +17,7 @@ import (
 
 // readers returns the selected readers that the request's caller may see, ordered by key, with their health. It waits for the watches that
 // the resources with some keys depend on. With found, the nodes have their findings.
-func (h *Hub) readers(ctx context.Context, keys []string, selects func(*node) bool, found bool) ([]*node, []Health, error) {
+func (h *Hub) readers(ctx context.Context, keys []string, selected filter, found bool) ([]*node, []Health, error) {
 	r, err := rightsOf(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -32,14 +32,14 @@ func (h *Hub) readers(ctx context.Context, keys []string, selects func(*node) bo
 	}
 	m.awaitClusters(ctx, keys)
 
-	nodes, _ := m.readersFor(r, selects)
+	nodes, _ := m.readersFor(r, selected)
 	if len(nodes) == 0 {
 		return nil, nil, ctx.Err()
 	}
 	if found {
 		defer m.findEdges()()
 		m.awaitFindings(ctx)
-		nodes, _ = m.readersFor(r, selects)
+		nodes, _ = m.readersFor(r, selected)
 	}
 
 	keys = make([]string, len(nodes))
@@ -50,8 +50,8 @@ func (h *Hub) readers(ctx context.Context, keys []string, selects func(*node) bo
 }
 
 // readersFor returns the selected readers that a caller may see, ordered by key, and reports whether there are others.
-func (m *model) readersFor(r rights, selects func(*node) bool) (nodes []*node, hasOthers bool) {
-	nodes = slices.DeleteFunc(m.publishedNodes(), func(n *node) bool { return n.reader == nil || !selects(n) })
+func (m *model) readersFor(r rights, selected filter) (nodes []*node, hasOthers bool) {
+	nodes = slices.DeleteFunc(m.nodesIn(selected), func(n *node) bool { return n.reader == nil })
 	all := len(nodes)
 	nodes = slices.DeleteFunc(nodes, func(n *node) bool { return !r.seesReader(n) })
 	slices.SortFunc(nodes, func(a, b *node) int { return cmp.Compare(a.key, b.key) })
@@ -69,7 +69,7 @@ func (m *model) readersAmong(ctx context.Context, r rights, subject string, reco
 	}
 	m.awaitClusters(ctx, m.withMembers(subject))
 
-	nodes, hasOthers := m.readersFor(r, func(n *node) bool { return n.full.subject.isMemberOf(subject) })
+	nodes, hasOthers := m.readersFor(r, filter{application: subject})
 	for _, n := range nodes {
 		readers = append(readers, n.reader)
 	}
@@ -107,7 +107,7 @@ func (h *Hub) ReadersIn(ctx context.Context, application core.ID, owned []OwnedO
 		return nil, nil
 	}
 
-	nodes, _, err := h.readers(ctx, recipes, func(n *node) bool { return n.full.subject.isMemberOf(application.Key()) }, false)
+	nodes, _, err := h.readers(ctx, recipes, filter{application: application.Key()}, false)
 	for _, n := range nodes {
 		for _, o := range n.reader.ownedObjects() {
 			o.IsReader = true

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"hash/fnv"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -97,19 +98,19 @@ func (h *Hub) acquireFor(ctx context.Context, q Question) (m *model, release fun
 		release()
 		return nil, nil, err
 	}
-	m.awaitClusters(ctx, m.withMembers(strings.ToLower(q.Subject.ID)))
+	m.awaitClusters(ctx, m.keysFor(q))
 	return m, release, nil
 }
 
-// withMembers returns a key and those of its members. For the empty key, it returns those of all members of applications.
-func (m *model) withMembers(key string) []string {
+// keysFor returns the keys of the nodes whose watches a question waits for.
+func (m *model) keysFor(q Question) (keys []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	keys := []string{key}
-	for _, n := range m.nodes {
-		if n.full.subject.hasMembership(func(of filter) bool { return of.application != "" && (key == "" || of.application == key) }) {
-			keys = append(keys, n.key)
-		}
+	for _, key := range m.subjectsOf(q) {
+		keys = m.appendWithMembers(keys, key)
+	}
+	if q.Subject.ID == "" { // The application may not exist yet.
+		keys = slices.AppendSeq(keys, maps.Keys(m.lookups.unregistered))
 	}
 	return keys
 }
@@ -121,7 +122,8 @@ func (m *model) answer(ctx context.Context, q Question) (a answer, _ error) {
 		return a, err
 	}
 	m.mu.Lock()
-	nodes, t := m.allNodes(), m.tracker
+	nodes, unregistered := m.nodesAround(m.subjectsOf(q)), m.unregisteredNodes()
+	t := m.tracker
 	a.defaults = m.suppliedTo(q.Subject.ID, nodes)
 	if a.advanced = m.progress.advanced; r.plane {
 		defer m.mu.Unlock()
@@ -137,7 +139,7 @@ func (m *model) answer(ctx context.Context, q Question) (a answer, _ error) {
 	} else {
 		a.addSubject(nodes, t, r, q.Subject.ID)
 	}
-	a.addPending(pendingIn(nodes, r, q, a.defaults))
+	a.addPending(pendingIn(unregistered, r, q, a.defaults))
 	if len(a.Value) > 0 {
 		a.addPending(hiddenReadersIn(nodes, r, q))
 	}
