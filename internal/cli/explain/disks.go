@@ -37,8 +37,8 @@ func AddFullDisks(ctx context.Context, f *cmdutil.Factory, k *cmdutil.Kubernetes
 		return
 	}
 
-	full, err := pods.FindFullDisks(ctx, f.Connection.API, connect, resources)
-	for _, d := range full {
+	disks, err := pods.FindFullDisks(ctx, f.Connection.API, connect, resources)
+	for _, d := range disks.Full {
 		e.Warnings = append(e.Warnings, arm.Cause{
 			ID: d.Resource.String(), Kind: d.Resource.Type(), Name: d.Resource.Name(),
 			Reason: pods.ReasonDiskFull, Message: d.Cause() + ": " + d.NextStep(),

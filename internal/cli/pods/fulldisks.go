@@ -21,9 +21,11 @@ import (
 const ReasonDiskFull = "DiskFull"
 
 const (
-	// surveyTimeout keeps a node that does not answer from holding up a command.
-	surveyTimeout = 5 * time.Second
-	parallelDisks = 16
+	// databaseTimeout keeps a node that does not answer from holding up the other databases, and surveyTimeout keeps many such nodes
+	// from holding up a command.
+	databaseTimeout = 5 * time.Second
+	surveyTimeout   = time.Minute
+	parallelDisks   = 16
 	// A disk with ampleBytes free is not full, whatever its size. It may be a folder on the large file system of a node.
 	ampleBytes = 1 << 30
 )
@@ -53,9 +55,16 @@ func (FullDisk) NextStep() string {
 // Connector returns the clients of the user's cluster. It is called concurrently, and only if there is something to read there.
 type Connector func() (*kube.Clients, error)
 
-// FindFullDisks measures the disks of the databases among some resources. It returns the full ones that it has found, together with the
-// error of the first database that it could not measure.
-func FindFullDisks(ctx context.Context, api *client.Client, connect Connector, resources []string) ([]FullDisk, error) {
+// DiskSurvey is the result of [FindFullDisks].
+type DiskSurvey struct {
+	Full []FullDisk
+	// Unmeasured has the ids of the databases that may have further full disks.
+	Unmeasured []string
+}
+
+// FindFullDisks measures the disks of the databases among some resources. It returns what it has found, together with the error of the
+// first database that it could not measure.
+func FindFullDisks(ctx context.Context, api *client.Client, connect Connector, resources []string) (DiskSurvey, error) {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 
@@ -72,15 +81,27 @@ func FindFullDisks(ctx context.Context, api *client.Client, connect Connector, r
 		})
 	}
 	_ = measuring.Wait() // Each measurement has recorded its own failure.
-	return slices.Concat(found...), cmp.Or(failures...)
+
+	survey := DiskSurvey{Full: slices.Concat(found...)}
+	for i, err := range failures {
+		if err != nil {
+			survey.Unmeasured = append(survey.Unmeasured, resources[i])
+		}
+	}
+	return survey, cmp.Or(failures...)
 }
 
 func fullDisksOf(ctx context.Context, api *client.Client, connect Connector, id core.ID) (full []FullDisk, failure error) {
+	ctx, cancel := context.WithTimeout(ctx, databaseTimeout)
+	defer cancel()
 	database, err := api.Database(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) { // Its Recipe may be waiting to create it.
 		return nil, nil
 	} else if err != nil {
 		return nil, err
+	}
+	if len(database.Disks) == 0 && len(database.Skipped) > 0 { // It may have disks that the server could not read.
+		return nil, errors.New("the server has skipped " + database.Skipped[len(database.Skipped)-1])
 	}
 
 	for _, disk := range database.Disks {

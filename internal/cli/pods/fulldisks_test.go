@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,6 +34,8 @@ func TestOnlyAMeasuredDiskWithLittleSpaceIsFull(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		switch name := path.Base(r.URL.Query().Get("id")); {
+		case name == "unread":
+			_ = json.NewEncoder(w).Encode(arm.Database{Skipped: []string{"its pods, because the cluster does not answer"}})
 		case r.URL.Path == arm.DatabasePath:
 			_ = json.NewEncoder(w).Encode(arm.Database{Disks: []arm.Disk{{Namespace: "shop", Claim: "data-" + name, Pod: name, PodUID: "1"}}})
 		case strings.HasSuffix(r.URL.Path, "/pending"):
@@ -55,19 +58,22 @@ func TestOnlyAMeasuredDiskWithLittleSpaceIsFull(t *testing.T) {
 	defer server.Close()
 
 	resources := []string{""}
-	for _, name := range []string{"full", "roomy", "node", "pending", "simulated", "forbidden", "almost"} {
+	for _, name := range []string{"full", "roomy", "node", "pending", "simulated", "forbidden", "almost", "unread"} {
 		resources = append(resources, core.GroupID("g").Resource("Radius.Data/postgreSqlDatabases", name).String())
 	}
 	var got []string
 	api, clients := client.New(server.URL, client.Options{}), kube.NewClients(&rest.Config{Host: server.URL})
-	full, err := FindFullDisks(t.Context(), api, func() (*kube.Clients, error) { return clients, nil }, resources)
+	disks, err := FindFullDisks(t.Context(), api, func() (*kube.Clients, error) { return clients, nil }, resources)
 	if !core.IsCode(err, core.CodeForbidden) {
 		t.Errorf("got %v, want the error of the disk that may not be measured", err)
 	}
-	for _, disk := range full {
+	for _, disk := range disks.Full {
 		got = append(got, disk.Claim)
 	}
 	if want := "[data-full data-almost]"; fmt.Sprint(got) != want {
 		t.Errorf("got the full disks %v, want %s", got, want)
+	}
+	if want := []string{resources[6], resources[8]}; !slices.Equal(disks.Unmeasured, want) {
+		t.Errorf("got the unmeasured databases %v, want %v", disks.Unmeasured, want)
 	}
 }
