@@ -33,3 +33,9 @@ func (c *Client) Findings(ctx context.Context, source string, subjects ...core.I
 	}
 	return list, err
 }
+
+// FindingsNear returns what needs attention in all that the caller may read. namespace is as for [Client.MembersNear].
+func (c *Client) FindingsNear(ctx context.Context, namespace string) (list arm.FindingList, err error) {
+	_, err = c.callJSON(ctx, http.MethodGet, arm.FindingsPath, namespaceQuery(namespace), nil, nil, &list)
+	return list, err
+}

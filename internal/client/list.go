@@ -44,6 +44,19 @@ func (c *Client) Members(ctx context.Context, scope, application, environment co
 	return collect[arm.Resource](ctx, c, scope.String()+"/resources", query, 0)
 }
 
+// MembersNear is like [Client.Members]. Unless namespace is empty, the server may leave out what belongs to other namespaces.
+func (c *Client) MembersNear(ctx context.Context, scope core.ID, namespace string) ([]arm.Resource, error) {
+	return collect[arm.Resource](ctx, c, scope.String()+"/resources", namespaceQuery(namespace), 0)
+}
+
+func namespaceQuery(namespace string) url.Values {
+	query := versionQuery(apiVersionUCP)
+	if namespace != "" {
+		query.Set("namespace", namespace)
+	}
+	return query
+}
+
 // collect reads the pages of a list until it has limit items. A limit of zero reads all pages, and requests each
 // while the previous one is decoded.
 func collect[T any](ctx context.Context, c *Client, path string, query url.Values, limit int) ([]T, error) {

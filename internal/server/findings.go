@@ -8,7 +8,7 @@ import (
 // newFindings lists the features that say what needs attention.
 func (s *Server) newFindings() *finding.Service {
 	statuses := finding.NewStatuses(s.o.Store, s.o.Feed, s.o.Types)
-	return &finding.Service{Canonical: s.o.Types.CanonicalID, Log: s.o.Log, Sources: []finding.Source{
+	return &finding.Service{Canonical: s.o.Types.CanonicalID, Elsewhere: s.topology.Elsewhere, Log: s.o.Log, Sources: []finding.Source{
 		{Name: "pause", Timeout: finding.ClustersTimeout, List: s.pause.Findings},
 		{Name: arm.SourceMissingData, Timeout: finding.ClustersTimeout, List: s.recovery.Missing.Findings},
 		{Name: arm.SourceTerminatingPVCs, Timeout: finding.ClustersTimeout, List: s.recovery.Terminating.Findings},

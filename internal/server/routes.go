@@ -71,7 +71,7 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 		s.backups.Routes,
 		s.pause.Routes,
 		offer.API{Store: o.Store, Types: o.Types, Recipes: o.Recipes, Provider: s.provider}.Routes,
-		constraint.API{Provider: s.provider, Rules: s.rules, Resources: s.resources, Auth: o.Auth}.Routes,
+		constraint.API{Provider: s.provider, Rules: s.rules, Resources: s.resources, Auth: o.Auth, Elsewhere: s.topology.Elsewhere}.Routes,
 		s.batchRoutes,
 		plan.API{Service: s.plans, Send: s.sendStored}.Routes,
 		types.Routes,

@@ -25,7 +25,7 @@
     "{plane}/providers": Lists the namespaces with their types, API versions, schemas and capabilities.
     "{plane}/providers/{namespace}": Returns one of those namespaces.
     "{plane}/resourceGroups": Lists the resource groups.
-    "{plane}/resources": "Lists the id, name and type of every resource. Filters: `application=ID`, `environment=ID`."
+    "{plane}/resources": "Lists the id, name and type of every resource. Filters: `application=ID`, `environment=ID`, [`namespace=NAME`](api.md#one-namespace)."
     "{group}": Reads or writes a resource group, synchronously.
     "{group}/resources": Lists the resources of the group in the same way.
 

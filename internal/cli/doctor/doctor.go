@@ -93,7 +93,7 @@ type examination struct {
 	environments                             []arm.Resource
 	members                                  []arm.Cluster
 	recipes                                  []*radapp.Recipe
-	// listed has the findings of the server, in all namespaces and environments.
+	// listed has the findings of the server, also some in other namespaces and environments.
 	listed []arm.Finding
 	// writers has the Recipes by the namespace and the name of their Secrets. It is complete before the workloads are checked.
 	writers map[Object][]writer

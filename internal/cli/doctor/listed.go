@@ -21,7 +21,7 @@ func sourceDependency(source, id string) dependency {
 func (e *examination) checkListed(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
 	defer cancel()
-	list, err := e.api.Findings(ctx, "")
+	list, err := e.api.FindingsNear(ctx, e.Namespace)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 func (e *examination) checkRules(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 6*requestTimeout) // The server reads every resource that has rules.
 	defer cancel()
-	report, err := e.api.RuleReport(ctx)
+	report, err := e.api.RuleReport(ctx, e.Namespace)
 	for _, t := range report.InactiveTypes {
 		f := Finding{Severity: Warning, Reason: "RulesInactive", Object: Object{Kind: "Type", Name: t.Type + "@" + t.APIVersion},
 			Cause:    "its x-kubernetes-validations only warn, because an earlier version of Radial stored them without effect",

@@ -9,7 +9,7 @@ import (
 func (e *examination) checkValues(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 6*requestTimeout) // The server reads every resource that has a recipe.
 	defer cancel()
-	report, err := e.api.ValuesReport(ctx)
+	report, err := e.api.ValuesReport(ctx, e.Namespace)
 	for _, r := range report.Resources {
 		f := Finding{Severity: Warning, Reason: "ValuesWillChange", Object: Object{Kind: "Resource", Name: r.ID},
 			Cause: "its next write or change of its recipe merges the registered values in " + strings.Join(r.Names, ", ") +

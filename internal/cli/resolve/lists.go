@@ -57,6 +57,20 @@ func (res *Resolver) Select(ctx context.Context, f Filter, all []arm.Resource) (
 
 // ListMembers returns the resources that pass a filter, sorted by type and name. Without types, it lists all that are in use.
 func (res *Resolver) ListMembers(ctx context.Context, filter Filter, types ...string) ([]arm.Resource, error) {
+	list := res.listTypes
+	if filter.Namespace != "" {
+		list = res.listCandidates
+	}
+	all, err := list(ctx, filter, types)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, func(a, b arm.Resource) int { return cmp.Or(cmp.Compare(a.Type, b.Type), compareNames(a, b)) })
+	return res.Select(ctx, filter, all)
+}
+
+// listTypes returns the resources of some types in the group of a filter. Without types, it lists all that are in use.
+func (res *Resolver) listTypes(ctx context.Context, filter Filter, types []string) ([]arm.Resource, error) {
 	if len(types) == 0 {
 		var err error
 		if types, err = res.TypesInUse(ctx, filter.Group); err != nil {
@@ -75,10 +89,7 @@ func (res *Resolver) ListMembers(ctx context.Context, filter Filter, types ...st
 		}
 		all = append(all, list...)
 	}
-	slices.SortFunc(all, func(a, b arm.Resource) int {
-		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
-	})
-	return res.Select(ctx, filter, all)
+	return all, nil
 }
 
 // Concerns returns a test for whether the resource with an id passes a filter. It suits the records that outlast or precede their

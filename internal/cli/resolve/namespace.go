@@ -132,38 +132,32 @@ func (res *Resolver) preferNamespace(ctx context.Context, f Filter, namesakes []
 // concernsNamespace is [Resolver.Concerns] for a namespace alone. A resource that does not exist belongs to it if all others of its
 // group do.
 func (res *Resolver) concernsNamespace(ctx context.Context, f Filter) (func(id string) bool, error) {
-	all, err := res.ListMembers(ctx, Filter{Group: f.Group})
+	inside, err := res.ListMembers(ctx, Filter{Group: f.Group, Namespace: f.Namespace})
 	if err != nil {
 		return nil, err
 	}
-	located, err := res.locate(ctx, keep(all, func(r arm.Resource) bool { return !isAdministrative(r) })...)
-	if err != nil {
-		return nil, err
+	passes, groups := map[string]bool{}, map[string]bool{}
+	for _, r := range inside {
+		passes[strings.ToLower(r.ID)] = true
+		groups[groupOf(r)] = true
 	}
 
-	passes, groups := map[string]bool{}, map[string]bool{}
-	for _, r := range located {
-		group := strings.ToLower(r.ParsedID.Group())
-		if passes[r.ParsedID.Key()], err = res.isIn(ctx, r, f.Namespace); err != nil {
+	for group := range groups {
+		all, err := res.API.Members(ctx, GroupScope(group), core.ID{}, core.ID{})
+		if err != nil {
 			return nil, err
 		}
-		others, seen := groups[group]
-		groups[group] = passes[r.ParsedID.Key()] && (others || !seen)
+		groups[group] = !slices.ContainsFunc(all, func(r arm.Resource) bool { return !isAdministrative(r) && !passes[strings.ToLower(r.ID)] })
 	}
 	return func(text string) bool {
 		id, _ := core.ParseID(text) // An invalid id is in no group.
-		passed, exists := passes[id.Key()]
-		return passed || (!exists && groups[strings.ToLower(id.Group())])
+		return passes[id.Key()] || groups[strings.ToLower(id.Group())]
 	}, nil
 }
 
 // Applications returns the applications that pass a filter.
 func (res *Resolver) Applications(ctx context.Context, f Filter) ([]Resource, error) {
-	all, err := res.ListKind(ctx, Application, f.Group)
-	if err != nil {
-		return nil, err
-	}
-	all, err = res.Select(ctx, Filter{Environment: f.Environment, Namespace: f.Namespace}, all)
+	all, err := res.ListApplications(ctx, f)
 	if err != nil {
 		return nil, err
 	}

@@ -88,8 +88,12 @@ func Gather(ctx context.Context, read Lister, group string, types []Type) ([]arm
 		}
 		all = append(all, list...)
 	}
-	slices.SortFunc(all, func(a, b arm.Resource) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(all, compareNames)
 	return all, nil
+}
+
+func compareNames(a, b arm.Resource) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 }
 
 // List lists the resources of some types in a group, sorted by name.

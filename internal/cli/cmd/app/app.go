@@ -42,16 +42,15 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 		Example:     "  radial app list\n  radial app list -e production",
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
-			all, err := cp.Names.ListKind(ctx, resolve.Application, *group)
+			filter := resolve.Filter{Group: *group, Environment: environment, Namespace: namespace}
+			all, err := cp.Names.ListApplications(ctx, filter)
 			if err != nil {
 				return err
 			}
-			filter := resolve.Filter{Environment: environment, Namespace: namespace}
-			if all, err = cp.Names.Select(ctx, filter, all); err == nil && len(all) == 0 {
-				err = cp.Names.CheckEnvironment(ctx, filter)
-			}
-			if err != nil {
-				return err
+			if len(all) == 0 {
+				if err := cp.Names.CheckEnvironment(ctx, filter); err != nil {
+					return err
+				}
 			}
 			health, hints := readHealth(ctx, cp)
 			t := applicationTable(ctx, cp, all, health)

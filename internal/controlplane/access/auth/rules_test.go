@@ -7,6 +7,34 @@ import (
 	"github.com/radial-project/radial/api/arm"
 )
 
+func TestTheRuleReportForANamespaceLeavesOutOnlyTheOtherNamespaces(t *testing.T) {
+	t.Parallel()
+	_, as := startWithIssuer(t)
+	root := as("root")
+	register := func(rules string) {
+		root.want(200, "PUT", plane+"/providers/System.Resources/resourceproviders/Test.Rules/manifest", `{"namespace":"Test.Rules","types":{
+			"logins":{"capabilities":["SynchronousProvisioning"],"apiVersions":{"2026-01-01":{"schema":{"x-kubernetes-validations":[`+rules+`],
+			"properties":{"user":{"type":"string"}}}}}}}}`)
+	}
+	register("")
+	root.want(200, "PUT", shop, `{}`)
+	for _, name := range []string{"here", "there", "ownerless"} {
+		owner := `"owner":{"cluster":"local","namespace":"` + name + `","kind":"Recipe","name":"a","uid":"` + name + `"},`
+		if name == "ownerless" {
+			owner = ""
+		}
+		root.want(200, "PUT", shop+"/providers/Test.Rules/logins/"+name+"?api-version=2026-01-01", `{`+owner+`"properties":{"user":"a"}}`)
+	}
+	register(`{"rule":"self.user != 'a'","message":"by user"}`)
+
+	report := root.want(200, "GET", arm.RuleReportPath+"?namespace=here", "").raw
+	for name, want := range map[string]bool{"here": true, "there": false, "ownerless": true} {
+		if strings.Contains(report, "/logins/"+name) != want {
+			t.Errorf("want resource %s only if %t:\n%s", name, want, report)
+		}
+	}
+}
+
 func TestTheRuleReportDependsOnlyOnWhatTheCallerMayRead(t *testing.T) {
 	t.Parallel()
 	_, as := startWithIssuer(t)

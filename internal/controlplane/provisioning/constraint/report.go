@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/budget"
@@ -29,6 +30,7 @@ type ruleReport struct {
 	arm.RuleReport
 	checker *Checker
 	may     Reader
+	without provision.Exclusion
 	// typesWithRules is keyed by canonical name.
 	typesWithRules map[string]bool
 	// environment and settings are those of the resource that was examined last.
@@ -38,8 +40,8 @@ type ruleReport struct {
 
 // Report lists the stored resources that break a rule or set a locked parameter. It examines only what the caller may read,
 // because whoever writes a rule could otherwise learn values from its verdicts.
-func (c *Checker) Report(ctx context.Context, may Reader) (arm.RuleReport, error) {
-	r := &ruleReport{checker: c, may: may, typesWithRules: map[string]bool{}}
+func (c *Checker) Report(ctx context.Context, may Reader, without provision.Exclusion) (arm.RuleReport, error) {
+	r := &ruleReport{checker: c, may: may, without: without, typesWithRules: map[string]bool{}}
 	r.Resources, r.InactiveTypes = []arm.RuleBreach{}, []arm.InactiveRules{}
 	r.findTypes()
 	err := r.examineAll(ctx)
@@ -108,8 +110,7 @@ func (r *ruleReport) examineAll(ctx context.Context) error {
 
 // each visits the resources of a query.
 func (r *ruleReport) each(ctx context.Context, q store.Query, visit func(context.Context, core.Resource) error) error {
-	q.Limit = 200
-	for one, err := range store.All(ctx, r.checker.provider.Store, q) {
+	for one, err := range r.without.Remaining(ctx, r.checker.provider.Store, q) {
 		if err != nil {
 			return err
 		}

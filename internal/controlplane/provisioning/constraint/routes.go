@@ -1,6 +1,7 @@
 package constraint
 
 import (
+	"context"
 	"net/http"
 
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
@@ -18,6 +19,8 @@ type API struct {
 	Rules     rule.Evaluator
 	Resources *provision.Controller
 	Auth      *auth.Authorizer
+	// Elsewhere returns a test for whether a resource is known to belong to other namespaces than the named one.
+	Elsewhere func(ctx context.Context, namespace string) (func(core.ID) bool, error)
 }
 
 // Routes adds the routes of the reports on rules and values.
@@ -37,7 +40,11 @@ func (s API) getRuleReport(w http.ResponseWriter, r *armhttp.Request) error {
 		allowed, err := s.Auth.May(ctx, caller.Identity, auth.Access{Verb: auth.Secrets, ID: id})
 		return err == nil && allowed
 	}
-	report, err := New(s.Provider, s.Rules).Report(ctx, Reader{Properties: auth.Viewer(ctx), Secrets: mayReadSecrets})
+	without, err := s.exclusionOf(r)
+	if err != nil {
+		return err
+	}
+	report, err := New(s.Provider, s.Rules).Report(ctx, Reader{Properties: auth.Viewer(ctx), Secrets: mayReadSecrets}, without)
 	if err != nil {
 		return err
 	}
@@ -46,9 +53,21 @@ func (s API) getRuleReport(w http.ResponseWriter, r *armhttp.Request) error {
 
 // getValuesReport serves the resources whose values change at their next write, as far as the caller may read them.
 func (s API) getValuesReport(w http.ResponseWriter, r *armhttp.Request) error {
-	report, err := s.Resources.ValuesReport(r.Context(), auth.Viewer(r.Context()))
+	without, err := s.exclusionOf(r)
+	if err != nil {
+		return err
+	}
+	report, err := s.Resources.ValuesReport(r.Context(), auth.Viewer(r.Context()), without)
 	if err != nil {
 		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, report)
+}
+
+// exclusionOf returns what the parameter namespace leaves out of a report.
+func (s API) exclusionOf(r *armhttp.Request) (provision.Exclusion, error) {
+	if namespace := r.Query("namespace"); namespace != "" {
+		return s.Elsewhere(r.Context(), namespace)
+	}
+	return nil, nil
 }

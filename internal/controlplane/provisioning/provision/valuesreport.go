@@ -16,14 +16,14 @@ import (
 const maxReported = 500
 
 // ValuesReport lists the readable resources whose charts get other values at their next write.
-func (c *Controller) ValuesReport(ctx context.Context, mayRead func(core.ID) bool) (arm.ValuesReport, error) {
+func (c *Controller) ValuesReport(ctx context.Context, mayRead func(core.ID) bool, without Exclusion) (arm.ValuesReport, error) {
 	report := arm.ValuesReport{Resources: []arm.UnmergedValues{}}
 	for _, name := range c.provider.Types.Types() {
 		if !c.provider.Types.Provisioned(name) {
 			continue
 		}
 
-		for r, err := range store.All(ctx, c.provider.Store, store.Query{Type: name, Limit: 200}) {
+		for r, err := range without.Remaining(ctx, c.provider.Store, store.Query{Type: name}) {
 			if err != nil {
 				return report, err
 			}

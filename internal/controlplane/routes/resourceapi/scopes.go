@@ -74,7 +74,7 @@ func (s *API) listPlanes(w http.ResponseWriter, r *armhttp.Request) error {
 			return armhttp.WriteJSON(w, http.StatusOK, wire.List{Value: []wire.Resource{}})
 		}
 	}
-	return listRows(w, r, s, store.Query{Type: store.TypePlane}, scopeResource)
+	return listRows(w, r, s, store.Query{Type: store.TypePlane}, excludesNothing, scopeResource)
 }
 
 func (s *API) listGroups(w http.ResponseWriter, r *armhttp.Request) error {
@@ -82,11 +82,14 @@ func (s *API) listGroups(w http.ResponseWriter, r *armhttp.Request) error {
 	if _, _, err := s.Store.Get(r.Context(), plane); err != nil {
 		return err
 	}
-	return listRows(w, r, s, store.Query{Scope: plane, Type: store.TypeGroup}, scopeResource)
+	return listRows(w, r, s, store.Query{Scope: plane, Type: store.TypeGroup}, excludesNothing, scopeResource)
 }
 
-// listRows writes one page of the rows that the caller may see. It leaves out records, and scopes unless the query has their type.
-func listRows[T any](w http.ResponseWriter, r *armhttp.Request, s *API, q store.Query, convert func(core.Resource) T) error {
+// listRows writes one page of the rows that the caller may see. It leaves out records, the excluded ids, and scopes unless the query
+// has their type.
+func listRows[T any](
+	w http.ResponseWriter, r *armhttp.Request, s *API, q store.Query, isExcluded func(core.ID) bool, convert func(core.Resource) T,
+) error {
 	page, err := r.Page()
 	if err != nil {
 		return err
@@ -95,7 +98,7 @@ func listRows[T any](w http.ResponseWriter, r *armhttp.Request, s *API, q store.
 	visible := auth.Viewer(r.Context())
 	return armhttp.StreamPage(w, r, func(yield func(any) error) (string, error) {
 		return store.VisitPage(r.Context(), s.Store, q, func(res core.Resource, _ []core.Output) error {
-			if (q.Type == "" && res.ID.IsScope()) || s.IsRecord(res.ID) {
+			if (q.Type == "" && res.ID.IsScope()) || s.IsRecord(res.ID) || isExcluded(res.ID) {
 				return nil
 			}
 			if q.Type != store.TypePlane && !visible(res.ID) { // Any role is enough to see the planes.
@@ -105,6 +108,8 @@ func listRows[T any](w http.ResponseWriter, r *armhttp.Request, s *API, q store.
 		})
 	})
 }
+
+func excludesNothing(core.ID) bool { return false }
 
 func scopeResource(r core.Resource) wire.Resource {
 	out := wire.Resource{
@@ -239,7 +244,7 @@ func (s *API) deleteDeploymentHistory(ctx context.Context, group core.ID) error 
 }
 
 // listResources returns the ID, name and type of every resource in a group or plane. The filters are
-// `application` and `environment`.
+// `application`, `environment`, and `namespace`, which only leaves out what is known to belong to other namespaces.
 func (s *API) listResources(w http.ResponseWriter, r *armhttp.Request) error {
 	scope, err := r.ParentID()
 	if err != nil {
@@ -256,7 +261,14 @@ func (s *API) listResources(w http.ResponseWriter, r *armhttp.Request) error {
 			}
 		}
 	}
-	return listRows(w, r, s, q, func(res core.Resource) armhttp.Identity {
+
+	isElsewhere := excludesNothing
+	if namespace := r.Query("namespace"); namespace != "" {
+		if isElsewhere, err = s.Topology.Elsewhere(r.Context(), namespace); err != nil {
+			return err
+		}
+	}
+	return listRows(w, r, s, q, isElsewhere, func(res core.Resource) armhttp.Identity {
 		return armhttp.Identity{ID: res.ID.String(), Name: res.ID.Name(), Type: res.ID.Type()}
 	})
 }

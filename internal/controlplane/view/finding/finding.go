@@ -43,7 +43,15 @@ type Query struct {
 	Subjects []core.ID
 	// Sources has the names of the sources to ask.
 	Sources []string
+	// Elsewhere, if set, reports whether a resource belongs to other namespaces than the one that the caller examines.
+	Elsewhere func(core.ID) bool
 }
+
+// IsElsewhere reports whether a source may spare itself the examination of a resource, because that is in another namespace.
+func (q Query) IsElsewhere(id core.ID) bool { return q.Elsewhere != nil && q.Elsewhere(id) }
+
+// SelectsAll reports whether the query is about all subjects in all namespaces.
+func (q Query) SelectsAll() bool { return len(q.Subjects) == 0 && q.Elsewhere == nil }
 
 // Covers reports whether the query selects a subject. The whole installation concerns every query.
 func (q Query) Covers(s arm.Subject) bool {
@@ -86,12 +94,14 @@ type Service struct {
 	Sources []Source
 	// Canonical replaces the alias of a type in an id, because findings have the stored ids.
 	Canonical func(core.ID) core.ID
+	// Elsewhere returns [Query.Elsewhere] for a namespace.
+	Elsewhere func(ctx context.Context, namespace string) (func(core.ID) bool, error)
 	Log       *slog.Logger
 }
 
 // List asks the selected sources at the same time. One that fails or is late is named in the list, and delays no other beyond its deadline.
 func (s *Service) List(ctx context.Context, asked Query) arm.FindingList {
-	q := Query{Sources: asked.Sources}
+	q := Query{Sources: asked.Sources, Elsewhere: asked.Elsewhere}
 	for _, id := range asked.Subjects {
 		q.Subjects = append(q.Subjects, s.Canonical(id))
 	}

@@ -27,8 +27,15 @@ func (s *Service) serveList(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 
+	q := Query{Subjects: subjects, Sources: parameters["source"]}
+	if namespace := parameters.Get("namespace"); namespace != "" {
+		if q.Elsewhere, err = s.Elsewhere(r.Context(), namespace); err != nil {
+			return err
+		}
+	}
+
 	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, s.List(r.Context(), Query{Subjects: subjects, Sources: parameters["source"]}))
+	return armhttp.WriteJSON(w, http.StatusOK, s.List(r.Context(), q))
 }
 
 func parseSubjects(texts []string) (ids []core.ID, _ error) {

@@ -50,8 +50,10 @@ func found(to, place string) arm.TopologyEdge {
 	return arm.TopologyEdge{To: to, Kind: arm.EdgeFound, FoundIn: place}
 }
 
-func (f *fixture) radial(args ...string) string {
-	command := exec.Command(proctest.Program(f.t, "radial"), append(args, "--server", f.URL)...)
+func (f *fixture) radial(args ...string) string { return f.radialAt(f.URL, args...) }
+
+func (f *fixture) radialAt(server string, args ...string) string {
+	command := exec.Command(proctest.Program(f.t, "radial"), append(args, "--server", server)...)
 	command.Env = append(os.Environ(), "HOME="+f.t.TempDir(), "RADIAL_CONTEXT=", "KUBECONFIG=")
 	out, _ := command.CombinedOutput() // The callers look for a text.
 	return string(out)

@@ -66,7 +66,7 @@ func (s *Service) newestRecords(ctx context.Context, q finding.Query) (all []*re
 	records, err := s.Records.All.Get(ctx)
 	reads := auth.Viewer(ctx)
 	for _, r := range records {
-		if id := r.Resource.ID; q.MayCover(id) && !deployment.IsStack(id) && reads(id) {
+		if id := r.Resource.ID; q.MayCover(id) && !q.IsElsewhere(id) && !deployment.IsStack(id) && reads(id) {
 			all = append(all, r)
 		}
 	}

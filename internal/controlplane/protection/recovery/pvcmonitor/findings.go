@@ -72,7 +72,7 @@ func (s *Service) coveredBy(ctx context.Context, q finding.Query, records map[st
 	covered, reads := map[string]core.Resource{}, auth.Viewer(ctx)
 	for _, r := range records {
 		id := r.Resource.ID
-		if _, known := covered[id.Key()]; known || !q.MayCover(id) || !reads(id) {
+		if _, known := covered[id.Key()]; known || !q.MayCover(id) || q.IsElsewhere(id) || !reads(id) {
 			continue
 		}
 		stored, err := s.Records.Resource(ctx, id)
@@ -86,7 +86,7 @@ func (s *Service) coveredBy(ctx context.Context, q finding.Query, records map[st
 	return covered, nil
 }
 
-// namespacesToList returns where some resources have data. For a query without subjects, it names whole clusters, which saves requests.
+// namespacesToList returns where some resources have data. For a query that selects all, it names whole clusters, which saves requests.
 func namespacesToList(q finding.Query, records map[string]*record.Record, covered map[string]core.Resource) []record.NamespaceID {
 	all := map[record.NamespaceID]bool{}
 	for _, r := range records {
@@ -94,7 +94,7 @@ func namespacesToList(q finding.Query, records map[string]*record.Record, covere
 			continue
 		}
 		for _, at := range r.Namespaces {
-			if len(q.Subjects) == 0 {
+			if q.SelectsAll() {
 				at.Namespace = ""
 			}
 			all[at.NamespaceID] = true
