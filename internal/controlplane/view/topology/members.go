@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
@@ -151,6 +152,7 @@ func (m *model) unregisteredNodes() (nodes []*node) {
 
 // Elsewhere returns a test for whether the request's caller can see that a resource belongs to other namespaces than the named one: by its
 // owner, or for an application by its members. The test is false for a resource that has no namespace, or that the topology lacks.
+// It is safe for concurrent use.
 func (h *Hub) Elsewhere(ctx context.Context, namespace string) (func(core.ID) bool, error) {
 	r, err := rightsOf(ctx)
 	if err != nil {
@@ -162,7 +164,10 @@ func (h *Hub) Elsewhere(ctx context.Context, namespace string) (func(core.ID) bo
 	}
 	defer release()
 
+	var checking sync.Mutex // The checks of rights remember their failures.
 	return func(id core.ID) bool {
+		checking.Lock()
+		defer checking.Unlock()
 		located := false
 		for _, n := range m.nodesAt(m.withMembers(id.Key())) {
 			switch in := n.namespace(); {
