@@ -339,6 +339,6 @@ bench: build tools ## Run the benchmarks for docs/reference/performance.md (BENC
 	cd test/bench/river && $(BUILD) -o $(BIN)/bench-river .
 ifdef BESIDE
 	tools/build-release.sh $(or $(notdir $(BESIDE_BIN)),$(error BESIDE names no commit of this clone)) $(BESIDE_BIN)
-	ln -sf $(BIN)/devcluster $(BESIDE_BIN)/
+	ln -sf $(BIN)/devcluster $(BIN)/registry $(BIN)/helm $(BESIDE_BIN)/
 endif
 	$(TEST_ENV) go run ./test/bench $(if $(BESIDE),-beside $(BESIDE_BIN)) $(BENCHFLAGS)

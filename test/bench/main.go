@@ -29,6 +29,7 @@
 //   - dashboard measures the web dashboard in Chromium, on a new cluster.
 //   - password measures for how long a rotation locks a client out, on the real node.
 //   - team measures a team's application on a new server with 10,000 workloads, beside 100. -n 40 runs 1,000.
+//   - commands measures what people type, with 600 workloads beside 30 and no dashboard. -n 100 runs 150.
 //   - company measures 10,000 workloads and 100 member clusters beside a tenth of them. -n 40 runs a tenth of both.
 //
 // The binaries are read from $RADIAL_BIN, or from bin/ by default. With -beside, each part also runs with the programs of another
@@ -120,7 +121,7 @@ func parts() []part {
 		{"preview", (*bench).preview}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
 		{"namespaces", (*bench).namespaces}, {"drift", (*bench).drift},
 		{"gitops", (*bench).gitOps}, {"devstart", (*bench).devStart}, {"dashboard", (*bench).dashboard},
-		{"password", (*bench).password}, {"team", (*bench).team}, {"company", (*bench).company},
+		{"password", (*bench).password}, {"team", (*bench).team}, {"commands", (*bench).commands}, {"company", (*bench).company},
 	}
 }
 
