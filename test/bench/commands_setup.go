@@ -29,7 +29,9 @@ import (
 const (
 	postgreSQLType = "Radius.Data/postgreSqlDatabases"
 	// ordersDatabase, backupAccount and chartRelease name the Recipe for PostgreSQL, a ServiceAccount and the Helm release of each namespace.
-	ordersDatabase, backupAccount, chartRelease = "orders", "backups", "shop"
+	ordersDatabase = "orders"
+	backupAccount  = "backups"
+	chartRelease   = "shop"
 	// previousNamespace is the placeholder in the chart for the namespace whose workloads those of a release call.
 	previousNamespace = "{{ .Values.previous }}"
 	parallelInstalls  = 4
