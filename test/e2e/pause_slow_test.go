@@ -109,16 +109,26 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 	i.MustRun(t, "store", "resume", "--force")
 
 	// The window has ended during the pause, so the expiry is announced first.
+	deadline := func() string {
+		return shop.kubectl("get", lost, "--ignore-not-found", "-o", `jsonpath={.metadata.annotations.radapp\.io/recovery-deadline}`)
+	}
 	wait.For(t, "the window is extended", func() error {
-		got := shop.kubectl("get", lost, "-o", `jsonpath={.metadata.annotations.radapp\.io/recovery-deadline}`)
+		got := deadline()
 		return wait.Unless(got != overdue, "the deadline is %s", got)
 	})
 	shop.wantText(shop.kubectl("get", lost), "Retain")
 
-	// A Recipe that is not ready might want the volume back, which would extend the window again.
+	// A Recipe that is not ready might want the volume back, which would extend the window again. The controller may report the
+	// reconcile after it has ended, so the window ends as often as it is extended.
 	i.MustRun(t, "resource", "reconcile", "db", "-e", "shop")
 	i.MustRun(t, "wait", "recipe/db", "-n", "shop", kubeconfig)
-	shop.kubectl("annotate", lost, "--overwrite", "radapp.io/recovery-deadline="+overdue)
+	wait.For(t, "the volume is purged", func() error {
+		got := deadline()
+		if got != "" && got != overdue {
+			shop.kubectl("annotate", lost, "--overwrite", "radapp.io/recovery-deadline="+overdue)
+		}
+		return wait.Unless(got == "", "the deadline is %s: %s", got, i.MustRun(t, "recovery", "list", "-e", "shop", "-o", "json"))
+	})
 	shop.kubectl("wait", "--for=delete", lost, "--timeout=2m")
 
 	shop.wantText(i.MustRun(t, apply("former", "false")...), "0 deleted, 1 detached")
