@@ -28,14 +28,17 @@ func TestMongoDBRefusesABackupOfANewerFormat(t *testing.T) {
 	}
 	db.client(db.product.change)
 
-	const refusal = "has format 2, but this version of the recipe reads only format 1"
-	if log, err := db.verify(newer); err == nil || !strings.Contains(log, refusal) {
-		t.Errorf("got %v, want a verification that names the format:\n%s", err, log)
+	wantRefusal := func(log string, err error) {
+		t.Helper()
+		if err == nil {
+			t.Errorf("the pod has succeeded:\n%s", log)
+		}
+		if !strings.Contains(log, "has format 2, but this version of the recipe reads only format 1") {
+			t.Errorf("the log does not name the format:\n%s", log)
+		}
 	}
-	log, err := db.c.RunPod("restore", db.RestorePod(db.Location(backups.Location{}), newer))
-	if err == nil || !strings.Contains(log, refusal) {
-		t.Errorf("got %v, want a restore that names the format:\n%s", err, log)
-	}
+	wantRefusal(db.verify(newer))
+	wantRefusal(db.c.RunPod("restore", db.RestorePod(db.Location(backups.Location{}), newer)))
 	db.mustRead("after the refusal", "second second")
 }
 

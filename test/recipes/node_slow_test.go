@@ -45,7 +45,11 @@ func TestRabbitMQRaisesItsLimitAndIsProbedWithEitherTool(t *testing.T) {
 	r.mustPrint("header=; "+scrape, "401")
 	r.mustPrint(`header="Authorization: Basic $(printf %s "$USERNAME:$PASSWORD" | base64 -w 0)\r\n"; `+scrape, "200")
 
-	const missing, starved, inMinority = "exit 127", "exec sleep 20", "echo '{ok, lacks_majority}'"
+	const (
+		missing    = "exit 127"
+		starved    = "exec sleep 20"
+		inMinority = "echo '{ok, lacks_majority}'"
+	)
 	for _, c := range []rabbitProbe{
 		{name: "only rabbitmqctl", erlCall: missing, last: "has", want: "ready"},
 		{name: "only erl_call", rabbitmqctl: missing, last: "has", want: "ready"},
