@@ -144,12 +144,7 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 		"give a new store the default environment with the bundled recipes, unless --store-mark shows an earlier installation")
 	f.BoolVar(&c.keepData, "keep-data", true,
 		"let no edit destroy data; false turns that rule off in each new environment that does not say otherwise")
-	f.StringVar(&c.memberChart, "member-chart", "",
-		"`reference` of the chart that radial cluster register prints, as oci://HOST/PATH:VERSION; a release's chart sets it to itself")
-	f.StringSliceVar(&c.members, "member-cluster", nil,
-		"additional cluster that templates may target, as `name=file` with its kubeconfig; may be repeated")
-	f.DurationVar(&c.clusterTimeout, "cluster-timeout", relay.DefaultTimeout,
-		"how long an operation waits for the controller of a registered cluster before it fails")
+	c.addMemberFlags(f)
 	f.StringSliceVar(&c.azureScopes, "azure-scopes", nil, "`ids` of the Azure subscriptions, groups or clusters that scopes of type "+
 		"AzureResourceManager may reach with the server's own identity; * allows all that it can access; if empty, it is not used")
 	f.StringVar(&c.azureEndpoint, "azure-endpoint", "",
@@ -185,6 +180,15 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	c.limits.addFlags(f)
 	c.gateway.Add(f)
 	c.extensions.Add(f)
+}
+
+func (c *options) addMemberFlags(f *pflag.FlagSet) {
+	f.StringVar(&c.memberChart, "member-chart", "",
+		"`reference` of the chart that radial cluster register prints, as oci://HOST/PATH:VERSION; a release's chart sets it to itself")
+	f.StringSliceVar(&c.members, "member-cluster", nil,
+		"additional cluster that templates may target, as `name=file` with its kubeconfig; may be repeated")
+	f.DurationVar(&c.clusterTimeout, "cluster-timeout", relay.DefaultTimeout,
+		"how long an operation waits for the controller of a registered cluster before it fails")
 }
 
 func (c *options) addTelemetryFlags(f *pflag.FlagSet) {

@@ -39,6 +39,7 @@ var (
 // notKeys has the names that look like keys, and what they are.
 var notKeys = map[string]string{
 	"radapp.io/recovery-":           "the common beginning of the marks on volumes, in their admission policy",
+	"radapp.io/chart":               "an annotation in the Chart.yaml of a release",
 	"radapp.io/recipes":             "the name of a cache index",
 	"radapp.io/stack":               "the type of a Secret",
 	"radapp.io/configuration-hash":  "an annotation of Radius, which the controller ignores",

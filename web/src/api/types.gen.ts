@@ -136,6 +136,7 @@ export interface Cluster {
   credentialIssued: string;
   joinToken?: string;
   caBundle?: string;
+  chart?: string;
 }
 
 export interface ClusterObject {

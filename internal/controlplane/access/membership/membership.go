@@ -65,7 +65,8 @@ func (a *API) Register(w http.ResponseWriter, r *armhttp.Request) error {
 			return err
 		}
 		out := a.describe(m)
-		out.JoinToken, out.CABundle, out.Chart = token, a.bundle(), a.Chart
+		out.JoinToken, out.CABundle = token, a.bundle()
+		out.Chart = a.Chart
 		w.Header().Set("Cache-Control", "no-store")
 		return armhttp.WriteJSON(w, http.StatusOK, out)
 	})
