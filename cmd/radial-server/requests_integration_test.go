@@ -145,14 +145,14 @@ func TestANewDatabaseReadsOnlyItsEarlierObjectsAndItsClaimsOnce(t *testing.T) {
 		provisionExtender(t, p, extender("new"), fmt.Sprintf(`{"properties":{"environment":%q}}`, fleetEnvironment))
 	})
 
-	// After the last apply, the reads that protect the volume mingle with those of the monitors.
+	// Once the StatefulSet is applied, the run's reads mingle with those of the monitors that see its volume.
 	var requests []string
 	applied := 0
 	for _, e := range all {
 		if strings.Contains(e.request, "/namespaces/"+namespace+"/") {
 			requests = append(requests, e.request)
 		}
-		if strings.HasPrefix(e.request, "PATCH") && strings.Contains(e.request, namespace) {
+		if strings.HasPrefix(e.request, "PATCH") && strings.Contains(e.request, namespace+"/statefulsets/") {
 			applied = len(requests)
 		}
 	}
