@@ -156,22 +156,22 @@ func TestGitOpsReleaseInConfigMapsRollsOutAndBack(t *testing.T) {
 	}
 }
 
+// The search makes one request after another, and a rollout waits only a minute for it. So no other test may load the API server meanwhile.
 func TestGitOpsRolloutWaitsForTheSearchOfAPrunedHistory(t *testing.T) {
-	t.Parallel()
 	s := start(t)
 	helm, started := helmWaiters["Helm 4"](t, s), s.watchPods(t)
 	release := func(version int, more string) []string {
 		return []string{existingRecipe(version, more), deploymentKind.manifest("", podOfVersion(version))}
 	}
 	helm.sync(t, release(1, ""))
-	s.renumberRevision(t, 1, 2000) // The search for it takes longer than an unknown Helm gets.
+	s.renumberRevision(t, 1, 1400) // The search for it takes longer than an unknown Helm gets.
 
 	if out, err := helm.try(t, helm.upgrade(t, release(2, ", deletionPolicy: Never"))...); err == nil {
 		t.Fatalf("Helm has accepted an invalid Recipe:\n%s", out)
 	}
 	wait.Until(t, "the rollout is held by the failed revision, or has started", func() bool {
 		w := s.awaitWorkload(t, deploymentKind.parse(t, s.ns, "", plainPod), radapp.ReasonHelmReleaseIncomplete)
-		return strings.Contains(parseStatus(w).cause().message, "revision 2001") || len(started()) > 1
+		return strings.Contains(parseStatus(w).cause().message, "revision 1401") || len(started()) > 1
 	})
 	if pods := started(); len(pods) != 1 {
 		t.Errorf("got the pods %v, want only that of the first image", pods)
