@@ -118,6 +118,17 @@ func addNeighbours(t *testing.T, c *clustertest.Cluster, namespace string, count
 	}
 }
 
+// launchWithRecipe starts a server whose requests are logged, with an environment that has the bundled recipe of a folder.
+func launchWithRecipe(t *testing.T, c *clustertest.Cluster, namespace, dir string) (*process, *requestLog) {
+	t.Helper()
+	log, kubeconfig := logRequests(t, c)
+	p := launch(t, t.TempDir(), "--kubeconfig", kubeconfig)
+	template := templateFile(t, recipes.Recipe{Dir: dir}.Template())
+	p.must(200, "PUT", group+ucp, `{}`)
+	p.must(200, "PUT", fleetEnvironment+ucp, environmentWithRecipe(namespace, "template", template))
+	return p, log
+}
+
 // provisionExtender writes a resource, and waits until its run has succeeded.
 func provisionExtender(t *testing.T, p *process, id, body string) {
 	t.Helper()
@@ -135,11 +146,7 @@ func TestANewDatabaseReadsOnlyItsEarlierObjectsAndItsClaimsOnce(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t)
 	namespace := c.Namespace(t, "first-run")
-	log, kubeconfig := logRequests(t, c)
-	p := launch(t, t.TempDir(), "--kubeconfig", kubeconfig)
-	template := templateFile(t, recipes.Recipe{Dir: "postgresql"}.Template())
-	p.must(200, "PUT", group+ucp, `{}`)
-	p.must(200, "PUT", fleetEnvironment+ucp, environmentWithRecipe(namespace, "template", template))
+	p, log := launchWithRecipe(t, c, namespace, "postgresql")
 
 	all := log.during(func() {
 		provisionExtender(t, p, extender("new"), fmt.Sprintf(`{"properties":{"environment":%q}}`, fleetEnvironment))
@@ -178,11 +185,7 @@ func TestTheRequestsOfARunDoNotGrowWithItsNeighbours(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t)
 	namespace := c.Namespace(t, "requests")
-	log, kubeconfig := logRequests(t, c)
-	p := launch(t, t.TempDir(), "--kubeconfig", kubeconfig)
-	template := templateFile(t, recipes.Recipe{Dir: "redis"}.Template())
-	p.must(200, "PUT", group+ucp, `{}`)
-	p.must(200, "PUT", fleetEnvironment+ucp, environmentWithRecipe(namespace, "template", template))
+	p, log := launchWithRecipe(t, c, namespace, "redis")
 
 	// A run takes about 15 reads, and the preview with which an update looks for a switch to an empty database about 20 reads and dry runs.
 	// The server's monitors add a few at any time. A slow update writes its two Services again.
