@@ -28,7 +28,7 @@ const (
 	// A command with a goal, and each measurement of a new server, has the median of commandRounds.
 	commandRounds = 3
 	commandGoal   = 1.2
-	// serverPlaceholder stands for the address of the server in a command.
+	// serverPlaceholder represents the address of the server in a command.
 	serverPlaceholder = "URL"
 )
 
@@ -80,8 +80,8 @@ func medianCost(runs []commandCost) commandCost {
 	return runs[len(runs)/2]
 }
 
-// commands measures what people type while no dashboard is open, with 600 workloads beside 30. The flag -n scales the larger: 400 stands
-// for the full size.
+// commands measures what people type while no dashboard is open, with 600 workloads beside 30. The flag -n scales the larger: 400 gives
+// the full size.
 func (b *bench) commands() (err error) {
 	if err := b.stopCluster(); err != nil {
 		return err
