@@ -9,6 +9,7 @@ import (
 	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/flagz"
+	"k8s.io/apiserver/pkg/server/signals"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/component-base/cli/globalflag"
@@ -16,6 +17,7 @@ import (
 	"k8s.io/component-base/featuregate"
 	"k8s.io/component-base/logs"
 	logsapi "k8s.io/component-base/logs/api/v1"
+	featuremetrics "k8s.io/component-base/metrics/prometheus/feature"
 	"k8s.io/klog/v2"
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
 	"k8s.io/kubernetes/cmd/kube-apiserver/app/options"
@@ -30,7 +32,7 @@ var slowHooks = []genericapiserver.PostStartHookProvider{rbacrest.RESTStoragePro
 // run. It differs from the upstream command only in that it is ready without waiting for those hooks.
 func resumedAPIServerCommand() *cobra.Command {
 	s := options.NewServerRunOptions()
-	ctx, globals := genericapiserver.SetupSignalContext(), s.GenericServerRunOptions.ComponentGlobalsRegistry
+	ctx, globals := signals.SetupSignalContext(), s.GenericServerRunOptions.ComponentGlobalsRegistry
 	cmd := &cobra.Command{
 		Use: "kube-apiserver", Args: cobra.NoArgs, SilenceUsage: true,
 		PersistentPreRunE: func(*cobra.Command, []string) error {
@@ -49,7 +51,7 @@ func resumedAPIServerCommand() *cobra.Command {
 			if errs := completed.Validate(); len(errs) > 0 {
 				return utilerrors.NewAggregate(errs)
 			}
-			gate.(featuregate.MutableFeatureGate).AddMetrics()
+			gate.(featuregate.MutableFeatureGate).AddMetrics(featuremetrics.RecordFeatureInfo)
 			globals.AddMetrics()
 			return runResumedAPIServer(ctx, completed)
 		},

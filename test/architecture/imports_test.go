@@ -150,7 +150,7 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 		},
 		"only the server contains the evaluator of rules": {
 			packages:  []string{"cmd/radial", "cmd/radial-controller"},
-			forbidden: []string{"internal/controlplane/model/evaluator", "github.com/google/cel-go", "k8s.io/apiserver/pkg/cel"},
+			forbidden: []string{"internal/controlplane/model/evaluator", "cel.dev/cel-go", "k8s.io/apiserver/pkg/cel"},
 		},
 		"only radial-helm links Helm": {
 			packages:  []string{"cmd/radial", "cmd/radial-server", "cmd/radial-controller"},
