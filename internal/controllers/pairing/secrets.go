@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,6 +39,8 @@ type SecretMonitor struct {
 	Interval time.Duration
 	// StableReads limits the reads of stable Secrets, and monitors may share it. If it is nil, no Secret is stable.
 	StableReads flowcontrol.RateLimiter
+	// MaxUnread, if set, is how long a stable Secret waits for its turn. It is then read with those that can change.
+	MaxUnread time.Duration
 
 	tracked sync.Map // It maps an object's types.NamespacedName to its *trackedSecrets.
 	urgent  sync.Map // It is a set of such names.
@@ -49,6 +52,8 @@ type trackedSecrets struct {
 	versions map[string]string
 	// stableFrom is zero if the Secrets never become stable.
 	stableFrom time.Time
+	// checked is when the Secrets were last known to have these versions.
+	checked atomic.Pointer[time.Time]
 }
 
 // secretClass selects the round in which a Secret is checked.
@@ -79,8 +84,10 @@ func (m *SecretMonitor) TrackAll(object types.NamespacedName, versions map[strin
 // TrackStable is [SecretMonitor.Track] for a Secret that only the controller writes, so that a change is an accident. age is the time
 // since that write. Once the Secret has settled, it is checked rarely unless it is urgent.
 func (m *SecretMonitor) TrackStable(object types.NamespacedName, secret, resourceVersion string, age time.Duration) {
-	stableFrom := time.Now().Add(settleTime - min(age, settleTime))
-	m.tracked.Store(object, &trackedSecrets{versions: map[string]string{secret: resourceVersion}, stableFrom: stableFrom})
+	now := time.Now()
+	known := &trackedSecrets{versions: map[string]string{secret: resourceVersion}, stableFrom: now.Add(settleTime - min(age, settleTime))}
+	known.checked.Store(&now)
+	m.tracked.Store(object, known)
 }
 
 // Forget stops checking an object's Secret.
@@ -117,10 +124,14 @@ func (m *SecretMonitor) Source(live kube.Reader) source.Source {
 func (m *SecretMonitor) checkClass(ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, class secretClass, q Queue) {
 	for key, value := range m.tracked.Range {
 		object, known := key.(types.NamespacedName), value.(*trackedSecrets)
-		if m.classOf(object, known) == class && anyOutdated(ctx, live, limiter, object.Namespace, known.versions) {
-			if m.tracked.CompareAndDelete(object, known) {
-				q.Add(reconcile.Request{NamespacedName: object})
-			}
+		if m.classOf(object, known) != class {
+			continue
+		}
+
+		if !anyOutdated(ctx, live, limiter, object.Namespace, known.versions) {
+			known.checked.Store(new(time.Now()))
+		} else if m.tracked.CompareAndDelete(object, known) {
+			q.Add(reconcile.Request{NamespacedName: object})
 		}
 	}
 }
@@ -129,10 +140,13 @@ func (m *SecretMonitor) classOf(object types.NamespacedName, known *trackedSecre
 	if _, urgent := m.urgent.Load(object); urgent {
 		return urgentSecret
 	}
-	if m.StableReads != nil && !known.stableFrom.IsZero() && time.Now().After(known.stableFrom) {
-		return stableSecret
+	if m.StableReads == nil || known.stableFrom.IsZero() || time.Now().Before(known.stableFrom) {
+		return changingSecret
 	}
-	return changingSecret
+	if m.MaxUnread > 0 && time.Since(*known.checked.Load()) > m.MaxUnread {
+		return changingSecret
+	}
+	return stableSecret
 }
 
 // anyOutdated reads Secrets until it finds one that does not have its version.

@@ -36,10 +36,10 @@ func (m *monitored) Get(_ context.Context, key kube.ObjectKey, o kube.Object, _ 
 
 const stableSecrets = 500
 
-func startMonitor(t *testing.T) *monitored {
+func startMonitor(t *testing.T, maxUnread time.Duration) *monitored {
 	m := &monitored{queue: workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())}
 	t.Cleanup(m.queue.ShutDown)
-	m.StableReads = pairing.OneReadEvery(time.Second)
+	m.StableReads, m.MaxUnread = pairing.OneReadEvery(time.Second), maxUnread
 	for i := range stableSecrets {
 		name := fmt.Sprint("stable-", i)
 		m.TrackStable(types.NamespacedName{Name: name}, name, "1", time.Hour)
@@ -52,7 +52,7 @@ func startMonitor(t *testing.T) *monitored {
 
 func TestStableSecretsAreReadRarelyButAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startMonitor(t)
+		m := startMonitor(t, 0)
 		m.TrackStable(types.NamespacedName{Name: "new"}, "new", "1", 0)
 		time.Sleep(2 * time.Minute)
 		m.reads.Store(0)
@@ -69,6 +69,27 @@ func TestStableSecretsAreReadRarelyButAll(t *testing.T) {
 	})
 }
 
+func TestStableSecretsAreReadFasterIfTheirTurnsTakeTooLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const maxUnread, fastRound = 2 * time.Minute, stableSecrets / 10 * time.Second
+		m := startMonitor(t, maxUnread)
+		time.Sleep(10 * time.Minute)
+		m.reads.Store(0)
+		time.Sleep(5 * maxUnread)
+		if reads, limit := m.reads.Load(), int64(5*stableSecrets+10*60); reads > limit {
+			t.Errorf("got %d reads, want at most %d", reads, limit)
+		}
+
+		for i := range stableSecrets {
+			m.changed.Store(fmt.Sprint("stable-", i), nil)
+		}
+		time.Sleep(maxUnread + fastRound)
+		if n := m.queue.Len(); n != stableSecrets {
+			t.Errorf("%d objects were requeued, want all %d", n, stableSecrets)
+		}
+	})
+}
+
 func TestSecretsThatCanChangeDoNotWaitForStableOnes(t *testing.T) {
 	object := types.NamespacedName{Name: "other"}
 	for name, track := range map[string]func(*monitored){
@@ -81,7 +102,7 @@ func TestSecretsThatCanChangeDoNotWaitForStableOnes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				m := startMonitor(t)
+				m := startMonitor(t, 0)
 				track(m)
 				time.Sleep(30 * time.Second)
 				m.reads.Store(0)

@@ -29,6 +29,8 @@ const (
 	resolvedAfter = 10 * time.Second
 	// stableSecretInterval is the time between two checks of the Secrets that have no other writer.
 	stableSecretInterval = 1500 * time.Millisecond
+	// maxSecretUnread limits how long the deletion of such a Secret goes unnoticed, because no pod that reads it can start meanwhile.
+	maxSecretUnread = 5 * time.Minute
 )
 
 // restoreBackoff gives the time between two writes during a conflict.

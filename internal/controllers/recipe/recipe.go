@@ -101,7 +101,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		events:  mgr.GetEventRecorder(fieldManager),
 	}
 	r.sources.Interval = sourceInterval
-	r.secrets.StableReads = pairing.OneReadEvery(stableSecretInterval)
+	r.secrets.StableReads, r.secrets.MaxUnread = pairing.OneReadEvery(stableSecretInterval), maxSecretUnread
 	r.secretSources = lru.New(maxSecretSources)
 	r.runner = pairing.Runner{
 		API: o.Server, Supersede: o.Server.Supersede, OwnerGone: OwnerGone(r.live, o.Cluster), OwnerManager: OwnerManager(r.live),
