@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -63,83 +62,7 @@ func (c cluster) createNamespace(ctx context.Context, name string) error {
 	return err
 }
 
-// adopt repeatedly creates a Recipe of an inert type together with a connected Deployment, and measures the
-// time until the Deployment is available with its variables. The baseline is the same Deployment without
-// Radial.
-func (b *bench) adopt() error {
-	cs, err := b.cluster()
-	if err != nil {
-		return err
-	}
-	const rounds = 1 + 21 // The first round is reported separately.
-	var with, plain []float64
-	sets := 0
-	for i := range rounds {
-		ns := fmt.Sprintf("bench-%d", i)
-		if err := cs.createNamespace(b.ctx, ns); err != nil {
-			return err
-		}
-		took, _, err := b.rollout(cs, ns, "plain", false)
-		if err != nil {
-			return err
-		}
-		plain = append(plain, took)
-		took, n, err := b.rollout(cs, ns, "web", true)
-		if err != nil {
-			return err
-		}
-		with, sets = append(with, took), max(sets, n)
-	}
-	b.add(result{Name: "Recipe and connected Deployment to Available, first after startup", Value: with[0], Unit: "ms",
-		Baseline: plain[0], BaselineName: "the same Deployment without Radial"})
-	b.add(result{Name: "Recipe and connected Deployment to Available, median of later rounds", Value: quantile(with[1:], .5), Unit: "ms",
-		Baseline: quantile(plain[1:], .5), BaselineName: "the same Deployment without Radial"})
-	b.add(result{Name: "ReplicaSets per connected Deployment", Value: float64(sets)}.atMost(1))
-	return nil
-}
-
 var recipes = schema.GroupVersionResource{Group: "radapp.io", Version: "v1alpha3", Resource: "recipes"}
-
-// rollout creates a Deployment and, if adopted is set, the Recipe that it connects to. It returns the
-// milliseconds until the Deployment is available and the number of its ReplicaSets.
-func (b *bench) rollout(cs cluster, ns, name string, adopted bool) (float64, int, error) {
-	ctx, cancel := context.WithTimeout(b.ctx, time.Minute)
-	defer cancel()
-	d := newDeployment(name)
-	w, err := cs.AppsV1().Deployments(ns).Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
-	if err != nil {
-		return 0, 0, err
-	}
-	defer w.Stop()
-	start := time.Now()
-	if adopted {
-		d.Annotations = map[string]string{"radapp.io/connection-note": "note"}
-		r := newRecipe("note", map[string]any{"type": benchType, "parameters": map[string]any{"text": "hello", "url": "redis://example"}})
-		if _, err := cs.dynamic.Resource(recipes).Namespace(ns).Create(ctx, r, metav1.CreateOptions{}); err != nil {
-			return 0, 0, err
-		}
-	}
-	if _, err := cs.AppsV1().Deployments(ns).Create(ctx, d, metav1.CreateOptions{}); err != nil {
-		return 0, 0, err
-	}
-	for e := range w.ResultChan() {
-		d, ok := e.Object.(*appsv1.Deployment)
-		if !ok || d.Status.AvailableReplicas != 1 || d.Status.UpdatedReplicas != 1 ||
-			d.Status.ObservedGeneration != d.Generation || d.Spec.Paused {
-			continue
-		}
-		took := milliseconds(time.Since(start))
-		if adopted && !hasVariable(d, "CONNECTION_NOTE_URL") {
-			return 0, 0, errors.New("the Deployment is available without CONNECTION_NOTE_URL")
-		}
-		rs, err := cs.AppsV1().ReplicaSets(ns).List(ctx, metav1.ListOptions{LabelSelector: "app=" + name})
-		if err != nil {
-			return 0, 0, err
-		}
-		return took, len(rs.Items), nil
-	}
-	return 0, 0, fmt.Errorf("deployment %s/%s was not available within a minute", ns, name)
-}
 
 func hasVariable(d *appsv1.Deployment, name string) bool {
 	return slices.ContainsFunc(d.Spec.Template.Spec.Containers[0].Env, func(e corev1.EnvVar) bool { return e.Name == name })

@@ -22,7 +22,6 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client/contexts"
-	"github.com/radial-project/radial/internal/text/document"
 	bundled "github.com/radial-project/radial/recipes"
 )
 
@@ -116,16 +115,7 @@ func chartManifest() (string, error) {
 		service.APIVersion, service.Kind = "v1", "Service"
 		objects = append(objects, d, service)
 	}
-
-	var documents []string
-	for _, o := range objects {
-		text, err := document.MarshalYAML(o)
-		if err != nil {
-			return "", err
-		}
-		documents = append(documents, string(text))
-	}
-	return strings.Join(documents, "---\n"), nil
+	return manifestOf(objects)
 }
 
 // writeChart writes the chart, and the manifest that it renders for the first namespace.
@@ -134,20 +124,10 @@ func (c chartCompany) writeChart() error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(c.path("chart/templates"), 0o700); err != nil {
+	if err := writeChart(c.path("chart"), chartRelease, manifest); err != nil {
 		return err
 	}
-
-	for name, content := range map[string]string{
-		"chart/Chart.yaml":         "apiVersion: v2\nname: " + chartRelease + "\nversion: 1.0.0\n",
-		"chart/templates/all.yaml": manifest,
-		"rendered.yaml":            strings.ReplaceAll(manifest, previousNamespace, c.namespaceBefore(0)),
-	} {
-		if err := os.WriteFile(c.path(name), []byte(content), 0o600); err != nil {
-			return err
-		}
-	}
-	return nil
+	return os.WriteFile(c.path("rendered.yaml"), []byte(strings.ReplaceAll(manifest, previousNamespace, c.namespaceBefore(0))), 0o600)
 }
 
 func (c chartCompany) namespaceBefore(number int) string {
