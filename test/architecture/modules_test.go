@@ -6,13 +6,14 @@ import (
 	"testing"
 )
 
-// A module in two versions is compiled twice by make demo, and so is everything that imports it.
+// A module in two versions is compiled twice by make demo, and so is everything that imports it. Helm has its own versions, because
+// it does not compile with a later client-go than that of its release.
 func TestModulesOfTheDemoRequireTheSameVersions(t *testing.T) {
 	requireBlock := regexp.MustCompile(`(?ms)^require \($.*?^\)$`)
 	requirement := regexp.MustCompile(`(?m)^\t(\S+) (v\S+)`)
 	type source struct{ file, version string }
 	first := map[string]source{}
-	for _, file := range []string{"go.mod", "devcluster/go.mod", "tools/helm/go.mod"} {
+	for _, file := range []string{"go.mod", "devcluster/go.mod"} {
 		for _, block := range requireBlock.FindAllString(readFile(t, file), -1) {
 			for _, match := range requirement.FindAllStringSubmatch(block, -1) {
 				module, version := match[1], match[2]
