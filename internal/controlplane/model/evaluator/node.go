@@ -154,6 +154,15 @@ func (n *node) finite(enclosing []*node, left *int) *node {
 // Properties implements [common.Schema].
 func (n *node) Properties() map[string]common.Schema { return n.properties }
 
+// HasProperties implements [common.Schema].
+func (n *node) HasProperties() bool { return n.properties != nil }
+
+// Property implements [common.Schema].
+func (n *node) Property(name string) (common.Schema, bool) {
+	declared, ok := n.properties[name]
+	return declared, ok
+}
+
 // Items implements [common.Schema].
 func (n *node) Items() common.Schema {
 	if n.items == nil {
