@@ -112,6 +112,10 @@ $(BIN)/devcluster: $(DEVCLUSTER_SOURCES)
 	@mkdir -p $(BIN)
 	devcluster/build.sh $@
 
+# The tests run kubectl thousands of times. On its own, it starts in a third of the time of `devcluster kubectl`.
+$(BIN)/kubectl: devcluster/go.mod devcluster/go.sum devcluster/build.sh
+	devcluster/build.sh $@ k8s.io/kubernetes/cmd/kubectl
+
 # This variant has no Kubernetes compiled in, and runs the programs that `make demo-programs` puts beside it.
 $(BIN)/prebuilt/devcluster: $(DEVCLUSTER_SOURCES)
 	cd devcluster && $(BUILD) -tags=$(TAGS),prebuilt -ldflags "-s -w" -o $@ .

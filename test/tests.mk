@@ -100,8 +100,10 @@ test-long-changed: testrun ## Run the tests of test/long.txt that belong to what
 
 ##@ Programs that the tests need (the targets for tests get them by themselves)
 
+TEST_CLUSTER := $(BIN)/devcluster $(BIN)/kubectl
+
 .PHONY: test-programs
-test-programs: core-programs $(BIN)/devcluster $(BIN)/helm $(BIN)/registry testrun postgresql browser
+test-programs: core-programs $(TEST_CLUSTER) $(BIN)/helm $(BIN)/registry testrun postgresql browser
 test-programs: ## Build and install what tests with the tag integration need
 	$(BUILD) -ldflags "-s -w" -o $(BIN)/example-extension ./examples/extension
 	@tools/install.sh bash-completion
@@ -247,7 +249,7 @@ test-recipes: ## Run the bundled databases in the cluster CONTEXT, with the imag
 
 .PHONY: test-flux
 test-flux: core-programs $(BIN)/helm postgresql
-test-flux: $(BIN)/devcluster $(BIN)/registry $(BIN)/versitygw flux testrun ## Test with the real controllers of Flux (needs root for a network namespace)
+test-flux: $(TEST_CLUSTER) $(BIN)/registry $(BIN)/versitygw flux testrun ## Test with the real controllers of Flux (needs root for a network namespace)
 	@tools/install.sh iproute2
 	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/controllers/adoption ./internal/controllers/deploymenttemplate ./test/promises/twin \
 	  ./test/rollback -- $(GO_TEST_FLAGS) -run='^TestFlux$$' $(TESTFLAGS)
@@ -301,27 +303,27 @@ PROMISES_ENV = RADIAL_PROMISES=$(PROMISESTIME) RADIAL_PROGRAMS=$(abspath $(PROGR
 	RADIAL_WITHOUT='$(WITHOUT)' RADIAL_UPGRADE=$(UPGRADE) RADIAL_TEST_STORE=$(STORE) $(if $(SEED),RADIAL_SEED=$(SEED))
 
 .PHONY: promises
-promises: $(if $(PROGRAMS_DIR),$(if $(UPGRADE),core-programs),core-programs) $(BIN)/devcluster $(BIN)/registry postgresql
+promises: $(if $(PROGRAMS_DIR),$(if $(UPGRADE),core-programs),core-programs) $(TEST_CLUSTER) $(BIN)/registry postgresql
 promises: opentofu ## Check the guarantees about data and tenants with generated histories for PROMISESTIME (10m); also SEED, WITHOUT, HISTORY, STORE, UPGRADE and PROGRAMS_DIR
 	rm -rf $(BIN)/promises && mkdir $(BIN)/promises
 	$(TEST_ENV) $(PROMISES_ENV) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 -artifacts -outputdir=$(BIN)/promises \
 	  -run='^TestGeneratedHistoriesKeepThePromises$$' ./test/promises
 
 .PHONY: twins
-twins: $(if $(PROGRAMS_DIR),,core-programs) $(BIN)/devcluster $(BIN)/helm $(BIN)/registry postgresql
+twins: $(if $(PROGRAMS_DIR),,core-programs) $(TEST_CLUSTER) $(BIN)/helm $(BIN)/registry postgresql
 twins: helm3 ## Check that Radial makes no outage worse than a plain Secret does, in HISTORIES (100) histories; also SEED, HISTORY and PROGRAMS_DIR
 	rm -rf $(BIN)/twins && mkdir $(BIN)/twins
 	$(TEST_ENV) $(PROMISES_ENV) RADIAL_TWINS=$(HISTORIES) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 \
 	  -artifacts -outputdir=$(BIN)/twins -run='^TestBadDaysAreNoWorseWithRadial$$' ./test/promises/twin
 
 .PHONY: soak
-soak: core-programs $(BIN)/devcluster $(BIN)/registry postgresql
+soak: core-programs $(TEST_CLUSTER) $(BIN)/registry postgresql
 soak: opentofu ## Run generated histories on three replicas with faults for SOAKTIME (20m); its logs stay in bin/soak
 	rm -rf $(BIN)/soak && mkdir $(BIN)/soak
 	$(TEST_ENV) RADIAL_SOAK=$(SOAKTIME) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 -artifacts -outputdir=$(BIN)/soak ./test/soak
 
 .PHONY: promises-breaks
-promises-breaks: core-programs $(BIN)/devcluster $(BIN)/registry $(if $(WIDE),opentofu)
+promises-breaks: core-programs $(TEST_CLUSTER) $(BIN)/registry $(if $(WIDE),opentofu)
 promises-breaks: postgresql ## Measure whether make promises notices ten faults that are added on purpose; also BREAK, SEED and WIDE
 	rm -rf $(BIN)/$@ && mkdir $(BIN)/$@
 	$(TEST_ENV) RADIAL_BREAKS=$(if $(WIDE),wide,narrow) RADIAL_SEED=$(SEED) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 \

@@ -72,7 +72,7 @@ func newCompany(t *testing.T, people ...string) company {
 }
 
 func (c company) kubectl(person, stdin, line string) (string, error) {
-	cmd := exec.Command(proctest.Program(c.t, "devcluster"), strings.Fields("kubectl --kubeconfig "+person+" "+line)...)
+	cmd := exec.Command(proctest.Program(c.t, "kubectl"), strings.Fields("--kubeconfig "+person+" "+line)...)
 	cmd.Dir, cmd.Env, cmd.Stdin = c.dir, []string{"HOME=" + c.dir}, strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
 	return string(out), err

@@ -30,7 +30,7 @@ type guides struct {
 
 // guidePrelude defines the commands of a person's terminal. api sends a request of the dashboard.
 const guidePrelude = `set -eo pipefail
-kubectl() { %q kubectl "$@"; }
+kubectl() { %q "$@"; }
 helm() { %q "$@"; }
 api() {
 	token=$(kubectl --kubeconfig root create token default -n "$RADIAL_CONTEXT" --audience radial)
@@ -323,7 +323,7 @@ func (g guides) inspect(group, namespace string) {
 // CloudNativePG has only its kinds.
 func TestMemberFollowsEveryGuideAndASecondTeamIsRefused(t *testing.T) {
 	g := guides{company: newCompany(t, "ann", "bob")}
-	g.prelude = fmt.Sprintf(guidePrelude, proctest.Program(t, "devcluster"), proctest.Program(t, "helm"), g.address)
+	g.prelude = fmt.Sprintf(guidePrelude, proctest.Program(t, "kubectl"), proctest.Program(t, "helm"), g.address)
 	g.run(createTeam("shop", "ann"))
 	g.run(createTeam("billing", "bob"))
 	for _, person := range []string{"ann", "bob"} {

@@ -53,7 +53,7 @@ func newTerminal(t *testing.T) terminal {
 func newShell(t *testing.T) terminal {
 	s := terminal{T: t, dir: t.TempDir(), listen: freeAddress(t)}
 	for name, target := range map[string]string{
-		"charts": filepath.Dir(chartDir), "kubectl": proctest.Program(t, "devcluster"),
+		"charts": filepath.Dir(chartDir), "kubectl": proctest.Program(t, "kubectl"),
 		"helm": proctest.Program(t, "helm"), "radial": proctest.Program(t, "radial"),
 	} {
 		target, err := filepath.Abs(target)

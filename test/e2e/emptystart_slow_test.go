@@ -249,7 +249,7 @@ func (s site) testFailedPreview() {
 	secret := s.kubectl("get", "secret", "db-client", "-o", "jsonpath={.data}")
 	s.i.Kubectl(s.T, "---\n"+fmt.Sprintf(policy, s.name), "apply", "-f", "-")
 	wait.Until(s.T, "the policy applies", func() bool {
-		return s.i.Tool(s.T, "devcluster", "kubectl", "-n", s.name, "label", s.server(), "tried=true", "--dry-run=server").Code != 0
+		return s.i.Tool(s.T, "kubectl", "-n", s.name, "label", s.server(), "tried=true", "--dry-run=server").Code != 0
 	})
 
 	s.kubectl("patch", "recipe", "db", "--type=merge", "-p", `{"spec": {"parameters": {"database": "shop"}}}`)

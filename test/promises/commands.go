@@ -159,7 +159,7 @@ func (r *run) kubectl(s *site, args ...string) { r.kubectlWith("", s, args...) }
 func (r *run) kubectlWith(input string, s *site, args ...string) {
 	args = append([]string{"kubectl", "-n", s.name}, args...)
 	r.record("%s%s", shellWords(args), when(input != "", " <<'EOF'\n"+input+"EOF"))
-	cmd := exec.CommandContext(r.t.Context(), r.devcluster, args...)
+	cmd := exec.CommandContext(r.t.Context(), r.kubectlProgram, args[1:]...)
 	cmd.Env, cmd.Stdin = []string{"HOME=" + r.File("home"), "KUBECONFIG=" + r.host.Kubeconfig, "GOGC=400"}, strings.NewReader(input)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		r.check(fmt.Errorf("%s: %w: %s", shellWords(args), err, out))

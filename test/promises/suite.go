@@ -72,12 +72,12 @@ type Suite struct {
 	host   *clustertest.Cluster
 	member *replicated.Member
 
-	reader                    oracle.Reader
-	otherKinds                oracle.Kinds
-	azure                     *armtest.Server
-	registry                  string
-	artifacts, artifactURL    string
-	radialProgram, devcluster string
+	reader                        oracle.Reader
+	otherKinds                    oracle.Kinds
+	azure                         *armtest.Server
+	registry                      string
+	artifacts, artifactURL        string
+	radialProgram, kubectlProgram string
 	// recipes is the property of that name of every environment.
 	recipes map[string]any
 	runs    atomic.Int64
@@ -118,7 +118,7 @@ func Start(t *testing.T, o Options) *Suite {
 		Env:      append([]string{"SSL_CERT_FILE=" + s.azure.CAFile(t), "AZURE_AUTHORITY_HOST=" + s.azure.URL + "/"}, o.Env...),
 		Programs: os.Getenv("RADIAL_PROGRAMS"), Manifests: os.Getenv("RADIAL_MANIFESTS"),
 	})
-	s.radialProgram, s.devcluster = s.Executable(t, "radial"), proctest.Program(t, "devcluster")
+	s.radialProgram, s.kubectlProgram = s.Executable(t, "radial"), proctest.Program(t, "kubectl")
 	files := httptest.NewServer(http.FileServer(http.Dir(s.artifacts)))
 	t.Cleanup(files.Close)
 	s.artifactURL = files.URL

@@ -41,7 +41,8 @@ func startProduction(t *testing.T) *production {
 	must(t, err)
 	p.reader = oracle.Reader{Client: client, Cluster: p.Cluster.Config.Host}
 
-	writeFile(t, p.File("bin/kubectl"), fmt.Sprintf("#!/bin/sh\nexec %q kubectl \"$@\"\n", proctest.Program(t, "devcluster")))
+	must(t, os.MkdirAll(p.File("bin"), 0o700))
+	must(t, os.Symlink(proctest.Program(t, "kubectl"), p.File("bin/kubectl")))
 	must(t, os.Symlink(p.Executable(t, "radial"), p.File("bin/radial")))
 	bucket := httptest.NewTLSServer(http.NotFoundHandler()) // No backup runs on a simulated node.
 	t.Cleanup(bucket.Close)

@@ -140,7 +140,7 @@ func (i installation) radial(args ...string) string {
 
 func (i installation) kubectl(args ...string) string {
 	i.t.Helper()
-	return i.run("devcluster", append([]string{"kubectl"}, args...)...)
+	return i.run("kubectl", args...)
 }
 
 // apply writes objects into a namespace. flags are those of kubectl.

@@ -8,7 +8,9 @@ runs:
       shell: bash
     - uses: actions/cache@v6
       with:
-        path: bin/devcluster
+        path: |
+          bin/devcluster
+          bin/kubectl
         key: kubernetes-${{ steps.keys.outputs.kubernetes }}
     - uses: actions/cache@v6
       with:
@@ -17,5 +19,5 @@ runs:
           bin/registry
         key: tools-${{ steps.keys.outputs.tools }}
     # A restored program is older than the checkout, so make would build it again.
-    - run: touch --no-create bin/devcluster bin/helm bin/registry
+    - run: touch --no-create bin/devcluster bin/kubectl bin/helm bin/registry
       shell: bash

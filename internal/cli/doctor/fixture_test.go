@@ -87,7 +87,7 @@ func (f fixture) execute(program, args, stdin string) string {
 
 func (f fixture) kubectl(args string, manifests ...string) string {
 	f.Helper()
-	return f.execute("devcluster", "kubectl -n "+f.Namespace+" "+args, "---\n"+strings.Join(manifests, "\n---\n"))
+	return f.execute("kubectl", "-n "+f.Namespace+" "+args, "---\n"+strings.Join(manifests, "\n---\n"))
 }
 
 // startController runs the real controller, because the simulated node runs no processes.

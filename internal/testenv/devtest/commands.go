@@ -49,10 +49,17 @@ func Execute(tb testing.TB, program string, variables []string, args ...string) 
 	return Result{Out: stdout.String(), Err: stderr.String(), Code: cmd.ProcessState.ExitCode(), command: command}
 }
 
-// Kubectl runs the kubectl that is built into devcluster against any cluster, and returns both of its streams.
+// Kubectl runs kubectl against any cluster, and returns both of its streams.
 func Kubectl(tb testing.TB, kubeconfig, stdin string, args ...string) (string, error) {
 	tb.Helper()
-	return kubectl(tb, proctest.Program(tb, "devcluster"), kubeconfig, stdin, args)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+
+	cmd := exec.CommandContext(ctx, proctest.Program(tb, "kubectl"), args...)
+	cmd.Env = append(environment(tb), "KUBECONFIG="+kubeconfig)
+	cmd.Stdin = strings.NewReader(stdin)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
 }
 
 // MustKubectl is [Kubectl] for a command that must succeed.
@@ -63,17 +70,6 @@ func MustKubectl(tb testing.TB, kubeconfig, stdin string, args ...string) string
 		tb.Fatalf("kubectl %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
 	return out
-}
-
-func kubectl(tb testing.TB, devcluster, kubeconfig, stdin string, args []string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-
-	cmd := exec.CommandContext(ctx, devcluster, append([]string{"kubectl"}, args...)...)
-	cmd.Env = append(environment(tb), "KUBECONFIG="+kubeconfig)
-	cmd.Stdin = strings.NewReader(stdin)
-	out, err := cmd.CombinedOutput()
-	return string(out), err
 }
 
 // environment returns the test's variables with an empty home directory. A released program does not know RADIAL_BIN, and may refuse it.

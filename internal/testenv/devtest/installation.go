@@ -96,7 +96,7 @@ func (i Installation) MustFail(tb testing.TB, args []string, want ...string) {
 // Kubectl runs kubectl as the administrator, requires it to succeed, and returns both of its streams.
 func (i Installation) Kubectl(tb testing.TB, stdin string, args ...string) string {
 	tb.Helper()
-	out, err := kubectl(tb, filepath.Join(i.Bin, "devcluster"), i.Kubeconfig(), stdin, args)
+	out, err := Kubectl(tb, i.Kubeconfig(), stdin, args...)
 	if err != nil {
 		tb.Fatalf("kubectl %s: %v\n%s%s", strings.Join(args, " "), err, out, i.Logs())
 	}

@@ -17,11 +17,11 @@ import (
 )
 
 func (r *run) kubectl(s *side, args ...string) verdict {
-	args = slices.Concat([]string{"kubectl"}, args, []string{"--namespace=" + s.namespace})
-	out, err := r.command(wait.Context(r.t), proctest.Program(r.t, "devcluster"), args...).CombinedOutput()
+	args = slices.Concat(args, []string{"--namespace=" + s.namespace})
+	out, err := r.command(wait.Context(r.t), proctest.Program(r.t, "kubectl"), args...).CombinedOutput()
 
 	message := strings.TrimSpace(string(out))
-	r.record("%s\n#   %s", strings.Join(args, " "), message)
+	r.record("kubectl %s\n#   %s", strings.Join(args, " "), message)
 	return verdict{succeeded: err == nil, message: message}
 }
 
