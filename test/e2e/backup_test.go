@@ -84,7 +84,7 @@ func startJobNode(t *testing.T, config *rest.Config) *jobNode {
 	}
 	go func() {
 		for event := range pods.ResultChan() {
-			if pod, ok := event.Object.(*corev1.Pod); ok && event.Type == watch.Added {
+			if pod, ok := event.Object.(*corev1.Pod); ok && event.Type == watch.Added && !isClient(pod) {
 				patch := fmt.Sprintf(`{"metadata":{"annotations":{"fakenode/fate":%q}}}`, n.start(pod))
 				// A pod that is gone needs no fate.
 				_, _ = client.CoreV1().Pods(pod.Namespace).Patch(context.Background(), pod.Name, types.MergePatchType, []byte(patch),
@@ -94,6 +94,9 @@ func startJobNode(t *testing.T, config *rest.Config) *jobNode {
 	}()
 	return n
 }
+
+// isClient recognizes the pod of radial resource copy, which runs until that command deletes it.
+func isClient(pod *corev1.Pod) bool { return pod.Spec.Containers[0].Name == "client" }
 
 // start records a new pod and returns its fate.
 func (n *jobNode) start(pod *corev1.Pod) string {
