@@ -141,8 +141,8 @@ MAIN_JOB := ./internal/controllers/adoption ./test/e2e ./internal/controllers/re
 
 # Packages start in the order of the arguments. The longest start first, so that none runs alone at the end.
 LONGEST_GATE := ./internal/cli ./internal/controlplane/change/deployment ./provider/conformance ./test/promises
-LONGEST_SLOW := ./test/upgrades ./internal/controllers/adoption ./test/promises ./test/e2e ./test/recipes ./test/chart ./test/release \
-	./test/gomodule ./cmd/radial-server ./test/promises/twin ./internal/cli ./providers/s3 ./test/fault
+LONGEST_SLOW := ./test/e2e ./test/promises ./test/upgrades ./cmd/radial-server ./internal/controllers/adoption ./test/recipes \
+	./test/release ./test/gomodule ./test/promises/twin ./internal/cli ./test/chart ./test/rollback ./providers/s3 ./test/fault
 
 # These adoption tests run a second time on OLDER_KUBERNETES, where the webhook holds rollouts. CI has those of WEBHOOK_TESTS.
 WEBHOOK_TESTS := MatchesMutate|EveryKindIsHeld|HoldReleases|EveryKindSurvives
