@@ -28,6 +28,7 @@ import (
 
 // serviceAccount returns the name of the ServiceAccount of the workload's pods.
 func (w *Snapshot) serviceAccount() string {
+	//lint:ignore SA1019 Kubernetes still honors this field in a manifest.
 	return cmp.Or(w.template.Spec.ServiceAccountName, w.template.Spec.DeprecatedServiceAccount, identity.DefaultAccount)
 }
 

@@ -184,13 +184,13 @@ func checkQuota(q corev1.ResourceQuota, running []corev1.Pod, pod *corev1.PodSpe
 			}
 		}
 
-		others := q.Status.Used[key].DeepCopy()
+		others := q.Status.Used[key]
 		for _, old := range running {
 			if covers(q, &old.Spec) {
 				others.Sub(usage(&old.Spec, key))
 			}
 		}
-		room, needed := q.Spec.Hard[key].DeepCopy(), usage(pod, key)
+		room, needed := q.Spec.Hard[key], usage(pod, key)
 		if others.Sign() > 0 { // The status of a new quota may not count the running pods yet.
 			room.Sub(others)
 		}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -60,7 +60,7 @@ func BindingOf(values map[string]any) (Binding, error) {
 
 	for key, value := range annotations {
 		b.Annotations[key], ok = value.(string)
-		if !ok || len(validation.IsQualifiedName(key)) > 0 || strings.HasPrefix(key, radapp.AnnotationPrefix) {
+		if !ok || len(content.IsLabelKey(key)) > 0 || strings.HasPrefix(key, radapp.AnnotationPrefix) {
 			return b, core.Errorf(core.CodeRecipeOutputs, "the recipe for identities has returned the invalid or reserved annotation %q", key)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -135,7 +135,7 @@ func (o *adoptOptions) complete(output string) (err error) {
 	}
 	o.dryRun = o.dryRun || output == "patch"
 	for _, name := range []string{o.Application, o.Environment} {
-		if _, err := core.ParseID(name); err != nil && len(validation.IsValidLabelValue(name)) > 0 {
+		if _, err := core.ParseID(name); err != nil && len(content.IsLabelValue(name)) > 0 {
 			return exit.Usagef("%q is neither a resource id nor a name of at most 63 letters, digits, dots, hyphens and underscores", name)
 		}
 	}

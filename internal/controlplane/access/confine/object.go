@@ -75,6 +75,7 @@ var podSecurity = sync.OnceValues(func() (policy.Evaluator, error) {
 // checkPod rejects a pod that runs as one of the platform's accounts or violates the baseline Pod Security
 // Standard.
 func (p *Policy) checkPod(a extension.Access, pod corev1.PodTemplateSpec, privileged bool) error {
+	//lint:ignore SA1019 Kubernetes still honors this field in a manifest.
 	if account := cmp.Or(pod.Spec.ServiceAccountName, pod.Spec.DeprecatedServiceAccount, "default"); p.isPlatformAccount(a, account) {
 		return forbidden("only root may run pods as ServiceAccount %s, which belongs to the platform: choose another", account)
 	}

@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"cel.dev/cel-go/cel"
-	"cel.dev/cel-go/checker"
+	"cel.dev/cel-go/common/cost"
 	"cel.dev/cel-go/common/types"
 	"k8s.io/apimachinery/pkg/util/version"
 	kubecel "k8s.io/apiserver/pkg/cel"
@@ -85,20 +85,20 @@ func (s *scope) environment(oldSelf *cel.Type) (*cel.Env, error) {
 		cel.Variable(varResource, resource.CelType()), cel.Variable(varEnvironment, place.CelType()))...)
 }
 
-// EstimateSize implements [checker.CostEstimator] with the limits of the schema, or else with nominalSize.
-func (s *scope) EstimateSize(element checker.AstNode) *checker.SizeEstimate {
+// EstimateSize implements [cost.Estimator] with the limits of the schema, or else with nominalSize.
+func (s *scope) EstimateSize(element cost.AstNode) *cost.SizeEstimate {
 	if t := s.typeAt(element.Path()); t != nil {
-		return &checker.SizeEstimate{Max: uint64(t.MaxElements)}
+		return &cost.SizeEstimate{Max: uint64(t.MaxElements)}
 	}
 	switch element.Type().Kind() {
 	case types.StringKind, types.BytesKind, types.ListKind, types.MapKind, types.DynKind, types.OpaqueKind:
-		return &checker.SizeEstimate{Max: nominalSize}
+		return &cost.SizeEstimate{Max: nominalSize}
 	}
-	return &checker.SizeEstimate{Min: 1, Max: 1}
+	return &cost.SizeEstimate{Min: 1, Max: 1}
 }
 
-// EstimateCallCost implements [checker.CostEstimator]. It leaves functions to Kubernetes' estimator.
-func (s *scope) EstimateCallCost(string, string, *checker.AstNode, []checker.AstNode) *checker.CallEstimate {
+// EstimateCallCost implements [cost.Estimator]. It leaves functions to Kubernetes' estimator.
+func (s *scope) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *cost.CallEstimate {
 	return nil
 }
 

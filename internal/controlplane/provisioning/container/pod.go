@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
 
@@ -228,7 +229,7 @@ func addServicePorts(s *corev1.ServiceSpec, ports map[string]port) error {
 		usedBy[n] = key
 		servicePort := corev1.ServicePort{Name: name, Port: n.port, Protocol: n.protocol, TargetPort: intstr.FromInt32(p.ContainerPort)}
 		if p.Scheme != "" {
-			if len(validation.IsQualifiedName(p.Scheme)) > 0 {
+			if len(content.IsLabelKey(p.Scheme)) > 0 {
 				return invalidProperty(target+".scheme", "must be a URL scheme, such as http")
 			}
 			scheme := strings.ToLower(p.Scheme)
