@@ -86,7 +86,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonHookAbandoned:     "release again, which creates a new hook, or delete the Job",
 	radapp.ReasonHookCannotConnect: "make the change that the message names, and release again (docs/guides/migrations.md)",
 
-	radapp.ConditionConnectionUnconfirmed:  "correct the Recipe, or start or resume the server; the workload then gets any newer data",
+	radapp.ConditionConnectionUnconfirmed:  "correct the Recipe, have its plan approved, or start or resume the server, to get newer data",
 	radapp.ReasonRolledBack:                "have the Recipe's plan approved, or release the Recipe as it was before the rollback",
 	radapp.ConditionContainersNotConnected: "list the containers that need the data in " + radapp.AnnotationContainers + " of the next Job",
 }
