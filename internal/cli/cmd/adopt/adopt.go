@@ -135,7 +135,10 @@ func (o *adoptOptions) complete(output string) (err error) {
 	}
 	o.dryRun = o.dryRun || output == "patch"
 	for _, name := range []string{o.Application, o.Environment} {
-		if _, err := core.ParseID(name); err != nil && len(content.IsLabelValue(name)) > 0 {
+		if len(content.IsLabelValue(name)) == 0 {
+			continue
+		}
+		if _, err := core.ParseID(name); err != nil {
 			return exit.Usagef("%q is neither a resource id nor a name of at most 63 letters, digits, dots, hyphens and underscores", name)
 		}
 	}
