@@ -50,8 +50,7 @@ func (b *bench) helm() error {
 	chart, kubeconfig := os.Getenv("HELM_BENCH_CHART"), filepath.Join(b.stateDir(), "kubeconfig")
 	if chart == "" {
 		chart = filepath.Join(b.dir, "chart")
-		err = errors.Join(os.MkdirAll(chart+"/templates", 0o700), os.WriteFile(chart+"/templates/objects.yaml", []byte(helmObjects), 0o600),
-			os.WriteFile(chart+"/Chart.yaml", []byte("{apiVersion: v2, name: app, version: 1.0.0}"), 0o600))
+		err = writeChart(chart, "app", helmObjects)
 	}
 	if err := errors.Join(err, cs.createNamespace(b.ctx, namespace)); err != nil {
 		return err
