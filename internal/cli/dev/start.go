@@ -360,15 +360,8 @@ func (s *supervisor) startController(ctx, backgroundCtx context.Context) (string
 	if s.webhook != "" {
 		spec.Args = append(spec.Args, "--webhook-listen", s.webhook)
 	}
-
-	started := time.Now()
 	if err := s.startProgram(ctx, spec, serverTimeout); err != nil {
 		return "", err
-	}
-	saved := address.Address{File: s.dir.join("radial.db")}.BackupBeforeUpgrade()
-	if info, _ := os.Stat(saved); info != nil && info.ModTime().After(started) {
-		s.note("the store was migrated; to return to the earlier release, restore " + saved +
-			" with the radial of that release (docs/operate/upgrade.md#in-developer-mode)")
 	}
 	return "watching Deployments and Recipes", nil
 }
