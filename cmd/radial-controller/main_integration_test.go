@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -53,16 +52,6 @@ type program struct {
 	exited  chan error
 }
 
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
 // start runs the program under its own ServiceAccount with the shipped RBAC rules.
 func start(t *testing.T, server string, args ...string) *program {
 	t.Helper()
@@ -84,7 +73,7 @@ func start(t *testing.T, server string, args ...string) *program {
 	if install.err != nil {
 		t.Fatal(install.err)
 	}
-	p := &program{t: t, health: freeAddress(t), metrics: freeAddress(t), exited: make(chan error, 1)}
+	p := &program{t: t, health: proctest.FreeAddress(t), metrics: proctest.FreeAddress(t), exited: make(chan error, 1)}
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	clustertest.WriteKubeconfig(t, kubeconfig, clustertest.WithToken(c.Config, install.token))
 	p.cmd = exec.Command(os.Args[0], append([]string{"--kubeconfig", kubeconfig, "--server", server,

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -80,16 +79,6 @@ func TestExitsOnInvalidSettings(t *testing.T) {
 	}
 }
 
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
 func kubeconfig(t *testing.T, c *rest.Config) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "kubeconfig")
@@ -112,7 +101,7 @@ func fetch(url string) (int, string) {
 func TestOperatorReconcilesAndReleasesLease(t *testing.T) {
 	w := ankkatest.Start(t)
 	project := w.Project(t, "main")
-	health, metrics := freeAddress(t), freeAddress(t)
+	health, metrics := proctest.FreeAddress(t), proctest.FreeAddress(t)
 	cmd := command(t, validEnv(), "--kubeconfig", kubeconfig(t, w.ConfigFor(t, ankkatest.Operator)), "--namespace=ankka-platform",
 		"--leader-elect", "--health-listen="+health, "--metrics-listen="+metrics)
 	var out proctest.Buffer

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -34,6 +33,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -55,14 +55,11 @@ type awsAccount struct {
 
 func startAWS(t *testing.T, moto string, keys []byte) *awsAccount {
 	a := &awsAccount{T: t}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	a.moto = "http://" + listener.Addr().String()
-	server := exec.CommandContext(t.Context(), moto, "--host", "127.0.0.1", "--port", fmt.Sprint(listener.Addr().(*net.TCPAddr).Port))
+	port := proctest.FreePort(t)
+	a.moto = fmt.Sprint("http://127.0.0.1:", port)
+	server := exec.CommandContext(t.Context(), moto, "--host", "127.0.0.1", "--port", fmt.Sprint(port))
 	server.Env = []string{"AWS_EC2_METADATA_DISABLED=true"}
-	if err := errors.Join(listener.Close(), json.Unmarshal(keys, &a.keys), server.Start()); err != nil {
+	if err := errors.Join(json.Unmarshal(keys, &a.keys), server.Start()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = server.Wait() })

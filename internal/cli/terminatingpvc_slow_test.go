@@ -5,13 +5,13 @@ package cli_test
 import (
 	"encoding/json"
 	"io"
-	"net"
 	"net/http"
 	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -27,12 +27,7 @@ const undeleteAsAnn = "recovery undelete db -g production-shop --context ann"
 
 func newDeletedPVC(t *testing.T) *deletedPVC {
 	d := &deletedPVC{company: newCompany(t, "ann", "bob", "eve")}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	d.metrics = free.Addr().String()
-	_ = free.Close() // Nothing was written.
+	d.metrics = proctest.FreeAddress(t)
 	d.configure = append(d.configure, func(server *exec.Cmd) {
 		d.server = server
 		server.Args = append(server.Args, "--listen", strings.TrimPrefix(d.address, "https://"), "--metrics-listen", d.metrics, "--lease", "5s")

@@ -4,11 +4,12 @@ package conformance
 
 import (
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // The process serves its probes, exports metrics without user input in their labels, and exits with 0 on
@@ -16,15 +17,7 @@ import (
 func TestProcessServesProbesAndMetrics(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, -1)
-	address := func() string {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		return l.Addr().String()
-	}
-	health, metrics := address(), address()
+	health, metrics := proctest.FreeAddress(t), proctest.FreeAddress(t)
 	s.args = []string{"--health-listen", health, "--metrics-listen", metrics}
 	s.start()
 	get := func(url string) (int, string) {

@@ -31,7 +31,7 @@ func TestOnlyANewInstallationGetsTheDefaults(t *testing.T) {
 		kubectl apply -f example.yaml`)
 	account := kubeconfig(t.Context(), t, kubernetes.NewForConfigOrDie(cluster.Config), cluster.Config, "radial-system", "radial-server")
 	startServer := func() *process {
-		health := freeAddress(t)
+		health := proctest.FreeAddress(t)
 		p := launch(t, proctest.Program(t, "radial-server"), nil,
 			"--config", s.path("config.yaml"), "--listen", s.listen, "--metrics-listen", health, "--kubeconfig", account)
 		p.waitForOK(t, http.DefaultClient, "http://"+health+"/readyz")

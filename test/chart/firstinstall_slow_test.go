@@ -51,7 +51,7 @@ func newTerminal(t *testing.T) terminal {
 
 // newShell returns a terminal without clusters.
 func newShell(t *testing.T) terminal {
-	s := terminal{T: t, dir: t.TempDir(), listen: freeAddress(t)}
+	s := terminal{T: t, dir: t.TempDir(), listen: proctest.FreeAddress(t)}
 	for name, target := range map[string]string{
 		"charts": filepath.Dir(chartDir), "kubectl": proctest.Program(t, "kubectl"),
 		"helm": proctest.Program(t, "helm"), "radial": proctest.Program(t, "radial"),
@@ -96,7 +96,7 @@ func (s terminal) run(script string, wanted ...string) string {
 
 // start runs a program under its ServiceAccount, in place of the pod that the simulated node does not run.
 func (s terminal) start(c *clustertest.Cluster, program, healthFlag string, args ...string) {
-	health := freeAddress(s.T)
+	health := proctest.FreeAddress(s.T)
 	account := kubeconfig(s.Context(), s.T, kubernetes.NewForConfigOrDie(c.Config), c.Config, "radial-system", program)
 	p := launch(s.T, proctest.Program(s.T, program), nil, append(args, healthFlag, health, "--kubeconfig", account)...)
 	p.waitForOK(s.T, http.DefaultClient, "http://"+health+"/readyz")

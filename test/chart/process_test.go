@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -96,16 +95,6 @@ func token(ctx context.Context, t *testing.T, clients kubernetes.Interface, name
 	return r.Status.Token
 }
 
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
 // The real programs run with the chart's configuration, ServiceAccounts and RBAC rules; only addresses and file
 // paths are replaced. The server generates its certificates, and the controller authenticates with its token
 // and watches for changes.
@@ -136,7 +125,7 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 	if err := yaml.Unmarshal([]byte(text), &settings); err != nil {
 		t.Fatal(err)
 	}
-	listen, operator := freeAddress(t), freeAddress(t)
+	listen, operator := proctest.FreeAddress(t), proctest.FreeAddress(t)
 	settings["listen"], settings["metricsListen"] = listen, operator
 	settings["store"], settings["keyFile"] = "sqlite:"+filepath.Join(dir, "radial.db"), filepath.Join(dir, "key")
 	settings["storeMark"] = namespace // Other tests have run other stores against this cluster.
@@ -216,7 +205,7 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 		}
 	}
 
-	health := freeAddress(t)
+	health := proctest.FreeAddress(t)
 	var args []string
 	containers, _, _ := unstructured.NestedSlice(find(t, objects, "Deployment", "radial-controller").Object, "spec",
 		"template", "spec", "containers")

@@ -45,7 +45,7 @@ func (s terminal) in(c *clustertest.Cluster, script string, wanted ...string) st
 func (s terminal) startController(c *clustertest.Cluster) *process {
 	args := s.in(c, "kubectl -n radial-system get deployment radial-controller -o 'jsonpath={..containers[0].args[*]}'")
 	if strings.Contains(args, "--webhook-listen") {
-		listen := freeAddress(s.T)
+		listen := proctest.FreeAddress(s.T)
 		redirectWebhook(s.T, c, listen)
 		args += " --webhook-listen=" + listen
 	}
@@ -56,7 +56,7 @@ func (s terminal) startController(c *clustertest.Cluster) *process {
 
 // startCentralServer starts a server that has no kubeconfig, signs in with a certificate and runs radial init.
 func (s terminal) startCentralServer(prepared *clustertest.Cluster) *process {
-	registry, health := ocitest.Registry(s.T, ""), freeAddress(s.T)
+	registry, health := ocitest.Registry(s.T, ""), proctest.FreeAddress(s.T)
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	s.must(err)
 	certificate, err := cert.NewSelfSignedCACert(cert.Config{CommonName: "admin"}, key)

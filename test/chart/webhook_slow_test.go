@@ -65,7 +65,7 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
 	helmUpgrade()
 
 	// The controller serves the webhook although its control plane is down.
-	listen, health := freeAddress(t), freeAddress(t)
+	listen, health := proctest.FreeAddress(t), proctest.FreeAddress(t)
 	redirectWebhook(t, c, listen)
 	configuration, err := configurations.Get(ctx, installation.Holding, metav1.GetOptions{})
 	if must(nil, err); *configuration.Webhooks[0].FailurePolicy != "Ignore" {

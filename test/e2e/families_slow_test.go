@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"regexp"
 	"runtime"
@@ -19,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/granttest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -59,12 +59,7 @@ func TestBothFamiliesOfTypesWorkAlike(t *testing.T) {
 }
 
 func (f *family) prepare(t *testing.T, registry string) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.shop, f.port = f.name+"-shop", listener.Addr().(*net.TCPAddr).Port
-	listener.Close()
+	f.shop, f.port = f.name+"-shop", proctest.FreePort(t)
 	for _, name := range []string{f.name, f.shop} {
 		f.Kubectl(t, "", "create", "namespace", name)
 		f.radial(t, 0, "group create "+name)

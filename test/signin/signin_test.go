@@ -16,7 +16,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/oidctest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
@@ -49,9 +48,7 @@ func read(t *testing.T, path string) string {
 }
 
 func start(t *testing.T) fixture {
-	port, err := process.FreePort()
-	must(t, err)
-	address := fmt.Sprint("127.0.0.1:", port)
+	address := proctest.FreeAddress(t)
 	f := fixture{url: "https://" + address, dir: t.TempDir()}
 	write := func(name string, content []byte) string {
 		must(t, os.WriteFile(filepath.Join(f.dir, name), content, 0o600))

@@ -5,7 +5,6 @@ package upgrades
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -15,7 +14,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -85,9 +83,7 @@ type etcdGateway struct {
 
 // withEtcd runs only the etcd of the folder's cluster, as the member that the cluster expects.
 func (i installation) withEtcd(use func(etcdGateway)) {
-	port, err := process.FreePort()
-	check(i.t, err)
-	url := fmt.Sprint("http://127.0.0.1:", port)
+	url := "http://" + proctest.FreeAddress(i.t)
 
 	const peer = "unix://etcd-peer.sock"
 	cmd := exec.Command(filepath.Join(i.bin, "devcluster"), "etcd", "--name=devcluster", "--data-dir=etcd", "--unsafe-no-fsync",

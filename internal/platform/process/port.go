@@ -2,6 +2,7 @@ package process
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -33,7 +34,7 @@ func StablePort(path string, requested int) (int, error) {
 	if port == 0 {
 		port, err = FreePort()
 	} else {
-		_, err = probe(port)
+		_, err = reserve(port)
 	}
 	if err != nil {
 		return 0, err
@@ -56,8 +57,8 @@ func savedPort(path string) (int, error) {
 	return port, nil
 }
 
-// FreePort returns an unused loopback port. It prefers one below the ephemeral range, because the kernel may give an
-// ephemeral port to any outgoing connection while the server is stopped.
+// FreePort returns an unused loopback port, which no process gets from FreePort for about a minute, so that a server has time to start.
+// It prefers one below the ephemeral range, because the kernel may give an ephemeral port to any outgoing connection.
 func FreePort() (int, error) {
 	const low, attempts = 10000, 100
 	high := 32768
@@ -68,21 +69,49 @@ func FreePort() (int, error) {
 		}
 	}
 	for range attempts {
-		if port, err := probe(low + rand.IntN(high-low)); err == nil {
-			return port, nil
+		if port := low + rand.IntN(high-low); isUnused(port) {
+			return reserve(port)
 		}
 	}
-	return probe(0)
+	return reserve(0)
 }
 
-// probe listens on a port briefly and returns it. With 0 the kernel chooses the port.
-func probe(port int) (int, error) {
-	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+// isUnused reports whether a port has no socket at all. Without SO_REUSEADDR, even a closed connection in TIME_WAIT prevents a listener.
+func isUnused(port int) bool {
+	exclusive := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
+		var err error
+		failure := c.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 0) })
+		return errors.Join(failure, err)
+	}}
+	l, err := exclusive.Listen(context.Background(), "tcp", loopback(port))
+	if err != nil {
+		return false
+	}
+	return l.Close() == nil
+}
+
+// reserve leaves a connection in TIME_WAIT on a port, and returns the port. That fails [isUnused], but not the listener of a server,
+// which sets SO_REUSEADDR. With 0 the kernel chooses the port.
+func reserve(port int) (int, error) {
+	l, err := net.Listen("tcp", loopback(port))
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return 0, &PortTakenError{Port: port}
 	}
 	if err != nil {
 		return 0, fmt.Errorf("port %d: %w", port, err)
 	}
-	return l.Addr().(*net.TCPAddr).Port, l.Close()
+	defer l.Close()
+
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	server, err := l.Accept()
+	if err != nil {
+		return 0, err
+	}
+	return l.Addr().(*net.TCPAddr).Port, server.Close() // The end that closes first stays in TIME_WAIT.
 }
+
+func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

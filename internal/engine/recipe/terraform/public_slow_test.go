@@ -7,7 +7,6 @@ import (
 	"compress/gzip"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -36,10 +36,8 @@ func publicModule(t *testing.T, variable, dir string) *fixture {
 // withMoto sends every request of the AWS provider to a new moto, and returns a function that reads one of moto's answers.
 func (f *fixture) withMoto() (ask func(service, query string) string) {
 	mirror, moto := tofutest.AWS(f.T)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	check(f.T, err)
-	endpoint, port := "http://"+listener.Addr().String(), listener.Addr().(*net.TCPAddr).Port
-	check(f.T, listener.Close())
+	port := proctest.FreePort(f.T)
+	endpoint := fmt.Sprint("http://127.0.0.1:", port)
 	server := exec.CommandContext(f.Context(), moto, "--host", "127.0.0.1", "--port", fmt.Sprint(port))
 	server.Env = []string{"AWS_EC2_METADATA_DISABLED=true"}
 	check(f.T, server.Start())
