@@ -280,4 +280,6 @@ type Change struct {
 	State     string `json:"state,omitempty"`
 	Deleted   bool   `json:"deleted,omitempty"`
 	Reset     bool   `json:"reset,omitempty"`
+	// Source comes with Reset, and identifies the server process whose stream this is.
+	Source string `json:"source,omitempty"`
 }

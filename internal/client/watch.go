@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
@@ -22,8 +23,18 @@ const watchIdleTimeout = 45 * time.Second
 // maxStreamLine is the length in bytes of the longest line that a stream may have.
 const maxStreamLine = 64 << 20
 
+// StreamPosition is a point in the change stream of one server process.
+type StreamPosition struct {
+	Source string `json:"source"`
+	Seq    int64  `json:"seq"`
+}
+
 // WatchOptions configure [Client.Watch].
 type WatchOptions struct {
+	// After, if set, is where the first connection resumes an earlier stream. It then has a Reset only if the server cannot do that.
+	After StreamPosition
+	// OnPosition, if set, is called after each line with a position from which no later line is lost.
+	OnPosition func(StreamPosition)
 	// OnDisconnect, if set, is called with the cause of each disconnect or failed connection attempt, before the retry
 	// delay.
 	OnDisconnect func(err error)
@@ -32,12 +43,13 @@ type WatchOptions struct {
 // Watch reads the change stream until the context is done, and returns the context's error. It reconnects
 // automatically with exponential backoff.
 //
-// The first Change of every connection has Reset set: earlier state may be stale, so the caller must poll its
+// The first Change of every new connection has Reset set: earlier state may be stale, so the caller must poll its
 // pending operations again. Heartbeats are filtered out. Watch calls f in order from one goroutine and does not
 // read the stream while f runs.
 func (c *Client) Watch(ctx context.Context, f func(arm.Change), o WatchOptions) error {
 	for attempt := 0; ; {
-		received, err := c.watchOnce(ctx, f)
+		received, err := c.watchOnce(ctx, f, o)
+		o.After = StreamPosition{}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -55,14 +67,31 @@ func (c *Client) Watch(ctx context.Context, f func(arm.Change), o WatchOptions) 
 }
 
 // watchOnce reads from one connection until it fails, and reports whether it received at least one line.
-func (c *Client) watchOnce(ctx context.Context, f func(arm.Change)) (received bool, err error) {
-	err = readStream(ctx, c, c.requestURL("/watch/changes", nil), func(ch arm.Change) {
-		if !received {
+func (c *Client) watchOnce(ctx context.Context, f func(arm.Change), o WatchOptions) (received bool, err error) {
+	position, query := o.After, url.Values{}
+	resumes := position.Source != ""
+	if resumes {
+		query.Set("source", position.Source)
+		query.Set("since", strconv.FormatInt(position.Seq, 10))
+	}
+
+	err = readStream(ctx, c, c.requestURL("/watch/changes", query), func(ch arm.Change) {
+		if !received && !resumes {
 			ch.Reset = true // A new connection may have missed changes, even if the server does not report it.
 		}
 		received = true
 		if ch.Reset || ch.ID != "" {
 			f(ch)
+		}
+
+		position.Seq = ch.Seq
+		if ch.Reset {
+			position.Source = ch.Source
+		} else if ch.ID != "" {
+			position.Seq-- // One change can have several lines.
+		}
+		if o.OnPosition != nil {
+			o.OnPosition(position)
 		}
 	})
 	return received, err

@@ -18,6 +18,7 @@ package changefeed
 
 import (
 	"context"
+	"crypto/rand"
 	"sort"
 	"sync"
 
@@ -34,7 +35,8 @@ const recentOperations = 256
 // Broker distributes changes within one process. Create one with [New]. All methods are safe for concurrent
 // use.
 type Broker struct {
-	work chan struct{}
+	source string
+	work   chan struct{}
 
 	mu sync.Mutex
 	// ring contains the changes at positions next-len(ring) to next-1. A position is the number of changes
@@ -68,12 +70,15 @@ func New() *Broker { return newBroker(ringSize) }
 
 func newBroker(size int) *Broker {
 	return &Broker{
-		work: make(chan struct{}, 1), size: size,
+		source: rand.Text(), work: make(chan struct{}, 1), size: size,
 		waiters: map[string]map[chan struct{}]struct{}{}, completed: map[string]int64{},
 		alerts: map[alertKey]map[chan struct{}]struct{}{}, filtered: map[*Subscription]filter{},
 		finished: recent.NewMap[bool](recentOperations), canceled: recent.NewMap[struct{}](recentOperations),
 	}
 }
+
+// Source identifies the broker among those of all processes.
+func (b *Broker) Source() string { return b.source }
 
 // Publish distributes the changes of a commit, in order. It is a [store.Listener].
 func (b *Broker) Publish(changes []store.Change) {

@@ -26,7 +26,7 @@ const mediaEvents = "text/event-stream"
 
 // watch streams changes until the client disconnects or the server stops. It sends server-sent events if the
 // client accepts them, and newline-delimited JSON otherwise. `since` resumes an earlier stream from the same
-// process.
+// process, which `source` may name.
 func (s *API) watch(w http.ResponseWriter, r *armhttp.Request) error {
 	events := strings.Contains(r.Header.Get("Accept"), mediaEvents)
 	var since int64
@@ -39,6 +39,9 @@ func (s *API) watch(w http.ResponseWriter, r *armhttp.Request) error {
 		if since, err = strconv.ParseInt(v, 10, 64); err != nil || since < 0 {
 			return core.Errorf(core.CodeBadRequest, "invalid value %q for since: must be the seq of a change", v)
 		}
+	}
+	if source := r.Query("source"); source != "" && source != s.Feed.Source() {
+		since = 0 // A restored store gives the same numbers to other changes.
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
@@ -81,7 +84,7 @@ func (s *API) next(ctx context.Context, subscription *changefeed.Subscription) (
 
 func (s *API) visibleChanges(ctx context.Context, batch changefeed.Batch) ([]wire.Change, error) {
 	if batch.Reset {
-		return []wire.Change{{Reset: true, Seq: batch.Seq}}, nil
+		return []wire.Change{{Reset: true, Seq: batch.Seq, Source: s.Feed.Source()}}, nil
 	}
 	visible := auth.Watcher(ctx, batch.Changes)
 	changes := make([]wire.Change, 0, len(batch.Changes))
