@@ -52,7 +52,7 @@ type trackedSecrets struct {
 	versions map[string]string
 	// stableFrom is zero if the Secrets never become stable.
 	stableFrom time.Time
-	// checked is when the Secrets were last known to have these versions.
+	// checked is when the Secrets were last known to have these versions. It is nil if this process has never known that.
 	checked atomic.Pointer[time.Time]
 }
 
@@ -88,6 +88,11 @@ func (m *SecretMonitor) TrackStable(object types.NamespacedName, secret, resourc
 	known := &trackedSecrets{versions: map[string]string{secret: resourceVersion}, stableFrom: now.Add(settleTime - min(age, settleTime))}
 	known.checked.Store(&now)
 	m.tracked.Store(object, known)
+}
+
+// TrackUnchecked is [SecretMonitor.TrackStable] for a version that an earlier process has seen. The Secret is stable after its first check.
+func (m *SecretMonitor) TrackUnchecked(object types.NamespacedName, secret, resourceVersion string) {
+	m.tracked.Store(object, &trackedSecrets{versions: map[string]string{secret: resourceVersion}, stableFrom: time.Now()})
 }
 
 // Forget stops checking an object's Secret.
@@ -128,10 +133,13 @@ func (m *SecretMonitor) checkClass(ctx context.Context, live kube.Reader, limite
 			continue
 		}
 
-		if !anyOutdated(ctx, live, limiter, object.Namespace, known.versions) {
+		switch outdated, err := anyOutdated(ctx, live, limiter, object.Namespace, known.versions); {
+		case outdated:
+			if m.tracked.CompareAndDelete(object, known) {
+				q.Add(reconcile.Request{NamespacedName: object})
+			}
+		case err == nil: // After a failure, the next round checks again.
 			known.checked.Store(new(time.Now()))
-		} else if m.tracked.CompareAndDelete(object, known) {
-			q.Add(reconcile.Request{NamespacedName: object})
 		}
 	}
 }
@@ -143,31 +151,28 @@ func (m *SecretMonitor) classOf(object types.NamespacedName, known *trackedSecre
 	if m.StableReads == nil || known.stableFrom.IsZero() || time.Now().Before(known.stableFrom) {
 		return changingSecret
 	}
-	if m.MaxUnread > 0 && time.Since(*known.checked.Load()) > m.MaxUnread {
+	if checked := known.checked.Load(); checked == nil || (m.MaxUnread > 0 && time.Since(*checked) > m.MaxUnread) {
 		return changingSecret
 	}
 	return stableSecret
 }
 
-// anyOutdated reads Secrets until it finds one that does not have its version.
+// anyOutdated reads Secrets until it finds one that was created, changed or deleted. failure is that of the last one that it could not read.
 func anyOutdated(
 	ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, namespace string, versions map[string]string,
-) bool {
+) (outdated bool, failure error) {
 	for name, version := range versions {
-		if limiter.Wait(ctx) != nil {
-			return false
+		if err := limiter.Wait(ctx); err != nil {
+			return false, err
 		}
-		if outdated(ctx, live, types.NamespacedName{Namespace: namespace, Name: name}, version) {
-			return true
+
+		secret := new(metav1.PartialObjectMetadata)
+		secret.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Secret"))
+		if err := kube.IgnoreNotFound(live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, secret)); err != nil {
+			failure = err
+		} else if secret.ResourceVersion != version {
+			return true, nil
 		}
 	}
-	return false
-}
-
-// outdated reports whether a Secret was created, changed or deleted. If the read fails, it reports false and the next
-// round checks again.
-func outdated(ctx context.Context, live kube.Reader, key types.NamespacedName, resourceVersion string) bool {
-	secret := new(metav1.PartialObjectMetadata)
-	secret.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Secret"))
-	return kube.IgnoreNotFound(live.Get(ctx, key, secret)) == nil && secret.ResourceVersion != resourceVersion
+	return false, failure
 }

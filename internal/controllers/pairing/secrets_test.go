@@ -2,6 +2,7 @@ package pairing_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -24,10 +25,15 @@ type monitored struct {
 	queue   pairing.Queue
 	reads   atomic.Int64
 	changed sync.Map
+	// failing makes every read fail.
+	failing atomic.Bool
 }
 
 func (m *monitored) Get(_ context.Context, key kube.ObjectKey, o kube.Object, _ ...kube.GetOption) error {
 	m.reads.Add(1)
+	if m.failing.Load() {
+		return errors.New("the API server is down")
+	}
 	if _, changed := m.changed.Load(key.Name); !changed {
 		o.SetResourceVersion("1")
 	}
@@ -114,4 +120,27 @@ func TestSecretsThatCanChangeDoNotWaitForStableOnes(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASecretOfAnEarlierProcessIsStableOnlyAfterAReadHasSucceeded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startMonitor(t, 0)
+		m.failing.Store(true)
+		for _, name := range []string{"changed", "unchanged"} {
+			m.TrackUnchecked(types.NamespacedName{Name: name}, name, "1")
+		}
+		m.changed.Store("changed", nil)
+		time.Sleep(10 * time.Second)
+		m.failing.Store(false)
+		time.Sleep(4 * time.Second)
+		if n := m.queue.Len(); n != 1 {
+			t.Errorf("%d objects were requeued, want that of the changed Secret", n)
+		}
+
+		m.reads.Store(0)
+		time.Sleep(time.Minute)
+		if reads := m.reads.Load(); reads > 61 {
+			t.Errorf("got %d reads in a minute, want one a second", reads)
+		}
+	})
 }
