@@ -55,6 +55,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 		return err
 	}
 	waker, recipeProbe, deploymentProbe := pairing.NewWaker(server, log), pairing.NewWorkerProbe(), pairing.NewWorkerProbe()
+	waker.Bookmarks = &pairing.Bookmarks{Writer: mgr.GetClient(), Reader: mgr.GetAPIReader(), Namespace: c.namespace}
 	if err := mgr.Add(waker); err != nil {
 		return err
 	}

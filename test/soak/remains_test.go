@@ -109,7 +109,8 @@ func (s *system) listObjects(f facts) error {
 			}
 		}
 	}
-	delete(f, "Secret radial-system/radial-controller-hash-key") // The controller creates it for the first connection.
+	delete(f, "Secret radial-system/radial-controller-hash-key")    // The controller creates it for the first connection.
+	delete(f, "ConfigMap radial-system/radial-controller-bookmark") // It exists between a controller's stop and the next start.
 	return failures
 }
 

@@ -8,7 +8,7 @@
 // connections.go finds the data of each connection, also without the server, and grants.go the workload's cloud identity.
 // helmrelease.go reads what a Helm release has yet to write, and hookrelease.go ties a hook to its release. available.go recognizes a
 // rollback. release.go releases a held rollout, and stop.go stops managing a workload. kind.go has the pause rules of each kind,
-// revisionhold.go holds what a pause cannot, and job.go connects Jobs.
+// revisionhold.go holds what a pause cannot, and job.go connects Jobs. bookmark.go lets a restart skip a workload.
 // docs/reference/kinds/deployment.md lists the fields that are written.
 //
 // The status of a held workload must look unfinished to every tool (admission.go). A new StatefulSet reports no ready pods, because a

@@ -57,6 +57,8 @@ type pass struct {
 	access    access
 	variables map[string]string
 	injection injection
+	// secretVersion is the resource version of the injection's Secret.
+	secretVersion string
 
 	facts    facts
 	decision decision
@@ -159,6 +161,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			history.Note(w)
 		}
 	}
+	if p.resumeFromBookmark(ctx) {
+		return reconcile.Result{}, nil
+	}
 	return r.Waker.Reconcile(ctx, r.wakerKey(p.key), func() []arm.BatchRead { return p.plannedReads(ctx) }, p.reconcile)
 }
 
@@ -188,7 +193,9 @@ func (p *pass) reconcile(ctx context.Context) (_ reconcile.Result, err error) {
 	case p.intent.Adopted && w.kind == jobKind:
 		err = p.run(ctx, jobSteps)
 	case p.intent.Adopted:
-		err = p.run(ctx, manageSteps)
+		if err = p.run(ctx, manageSteps); err == nil {
+			p.settle(ctx)
+		}
 	case isRelevant(w.object) || p.session.paired() || len(p.session.unusedSecrets) > 0:
 		err = p.stopManaging(ctx, stopOptedOut)
 	default:

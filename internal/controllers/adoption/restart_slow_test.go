@@ -39,7 +39,7 @@ func TestRestartSendsOneRequestFor20WorkloadsAndWritesNothing(t *testing.T) {
 	for _, d := range all {
 		s.awaitReady(t, d)
 	}
-	s.stop()
+	s.kill(t)
 
 	// A reconcile reads its Secret after it has compared its object with the control plane.
 	var mu sync.Mutex

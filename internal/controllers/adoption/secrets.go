@@ -93,6 +93,7 @@ func (p *pass) applySecret(ctx context.Context) error {
 			age = p.r.now().Sub(s.CreationTimestamp.Time)
 		}
 		p.r.secrets.TrackStable(p.key, s.Name, s.ResourceVersion, age)
+		p.secretVersion = s.ResourceVersion
 	}
 	return p.reportSecretFailure(ctx, err)
 }

@@ -233,6 +233,7 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 		return !strings.Contains(r.URL.Path, "/watch/changes")
 	})})
 	waker := pairing.NewWaker(api, log)
+	waker.Bookmarks = &pairing.Bookmarks{Writer: s.user, Reader: s.user, Namespace: s.ns} // The tests share the controller's namespace.
 	if err := mgr.Add(waker); err != nil {
 		t.Fatal(err)
 	}

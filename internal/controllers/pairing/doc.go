@@ -28,6 +28,6 @@
 //
 // After a start, Ready objects are read in batches. A cache would hold every secret, and a list would not be authorized for each
 // namespace. A batch can only confirm: a reconcile that must write reads again, so a stale response deletes and releases nothing. After
-// a reconnect, an object is skipped if its responses have the version of those that confirmed it. That version is not stored, because after
-// a start the object's Secrets and revisions may have changed too.
+// a reconnect, an object is skipped if its responses have the version of those that confirmed it. After an orderly restart, a
+// bookmark spares the unchanged workloads even that. Recipes are always compared, because their source Secrets may have changed.
 package pairing

@@ -56,6 +56,7 @@ func (w *Waker) Reconcile(
 ) (reconcile.Result, error) {
 	w.mu.Lock()
 	delete(w.confirmed, o)
+	w.settled[o] = settlement{}
 	due := !w.compared[o] && w.handlers[o.Kind] != nil
 	w.mu.Unlock()
 	var reads []arm.BatchRead
@@ -72,6 +73,7 @@ func (w *Waker) Reconcile(
 
 	result, err := run(client.WithPrefetched(ctx, fetched.responses))
 	if fetched.responses.Refused() {
+		w.Settle(o, "", "")
 		return reconcile.Result{RequeueAfter: time.Millisecond}, nil
 	}
 	if err != nil {

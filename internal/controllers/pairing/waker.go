@@ -31,6 +31,9 @@ type Server interface {
 // After a reconnect changes may have been missed. So all objects are requeued, pending ones first, and [Waker.Reconcile] batches the reads
 // that follow. An object that a batch has confirmed before is requeued only if its responses have changed.
 type Waker struct {
+	// Bookmarks, if set before Start, lets the Waker go on where that of the last process has stopped.
+	Bookmarks *Bookmarks
+
 	server Server
 	log    *slog.Logger
 
@@ -48,6 +51,13 @@ type Waker struct {
 	confirmed  map[Object]confirmation
 	prefetches map[Object]*prefetch
 	signals    chan struct{}
+
+	// settled has the objects that have not been requeued since their last reconcile began.
+	settled  map[Object]settlement
+	position client.StreamPosition
+	// resumption is nil unless objects can be resumed from a bookmark. opened is closed once that is known.
+	resumption *resumption
+	opened     chan struct{}
 }
 
 type tracked struct {
@@ -61,7 +71,8 @@ type tracked struct {
 func NewWaker(s Server, log *slog.Logger) *Waker {
 	return &Waker{server: s, log: log, handlers: map[string]func(Object){}, objects: map[Object]tracked{},
 		byID: map[string]map[Object]struct{}{}, compared: map[Object]bool{}, prefetches: map[Object]*prefetch{},
-		confirmed: map[Object]confirmation{}, first: make(chan struct{}), signals: make(chan struct{}, 1)}
+		confirmed: map[Object]confirmation{}, first: make(chan struct{}), signals: make(chan struct{}, 1),
+		settled: map[Object]settlement{}, opened: make(chan struct{})}
 }
 
 // Handle sets the function that is called to requeue objects of a kind. f must not block and may be called when
@@ -133,6 +144,7 @@ func (w *Waker) Forget(o Object) {
 	w.dropPrefetch(o)
 	delete(w.compared, o)
 	delete(w.confirmed, o)
+	delete(w.settled, o)
 }
 
 func (w *Waker) untrack(o Object) {
@@ -163,8 +175,10 @@ func (w *Waker) Start(ctx context.Context) error {
 	defer batches.Wait()
 	defer cancel()
 	batches.Go(func() { w.sendBatches(ctx) })
-	_ = w.server.Watch(ctx, w.onChange, client.WatchOptions{OnDisconnect: w.onDisconnect})
-	return nil // Watch returns only when ctx is canceled.
+	options := client.WatchOptions{After: w.openBookmark(ctx), OnPosition: w.onPosition, OnDisconnect: w.onDisconnect}
+	_ = w.server.Watch(ctx, w.onChange, options) // It returns only when ctx is canceled.
+	w.leaveBookmark(ctx)
+	return nil
 }
 
 // NeedLeaderElection returns true, so that the Waker runs only on the leader, like the controllers.
@@ -181,6 +195,9 @@ func (w *Waker) onChange(ch arm.Change) {
 		}
 
 		key := id.Key()
+		if w.resumption != nil {
+			w.resumption.changed[key] = true
+		}
 		running := ch.Operation != "" && !ch.Deleted && !core.State(ch.State).Terminal()
 		for o := range w.byID[key] {
 			if !running || w.objects[o].awaited != key {
@@ -192,13 +209,28 @@ func (w *Waker) onChange(ch arm.Change) {
 	})
 }
 
-// reset returns the objects to requeue, pending ones first, and lets the confirmed ones wait for a batch. The caller holds the lock.
-func (w *Waker) reset() (objects []Object) {
-	if !w.connected {
-		w.log.Info("watching the control plane for changes")
+func (w *Waker) onPosition(p client.StreamPosition) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.position = p
+	w.noteConnected() // A resumed stream begins without a reset.
+}
+
+// noteConnected records that the stream delivers. The caller holds the lock.
+func (w *Waker) noteConnected() {
+	if w.connected {
+		return
 	}
+	w.log.Info("watching the control plane for changes")
 	w.connected, w.lastErr = true, nil
 	w.once.Do(func() { close(w.first) })
+	w.signal()
+}
+
+// reset returns the objects to requeue, pending ones first, and lets the confirmed ones wait for a batch. The caller holds the lock.
+func (w *Waker) reset() (objects []Object) {
+	w.noteConnected()
+	w.resumption = nil
 	w.resetPrefetches()
 	for _, pending := range []bool{true, false} {
 		for o, t := range w.objects {
@@ -220,6 +252,7 @@ func (w *Waker) requeue(choose func() []Object) {
 	w.mu.Lock()
 	var calls []func()
 	for _, o := range choose() {
+		delete(w.settled, o)
 		if f := w.handlers[o.Kind]; f != nil {
 			calls = append(calls, func() { f(o) })
 		}

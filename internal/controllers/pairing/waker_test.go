@@ -21,6 +21,8 @@ func (s script) Watch(_ context.Context, f func(arm.Change), o client.WatchOptio
 		switch e := e.(type) {
 		case arm.Change:
 			f(e)
+		case client.StreamPosition:
+			o.OnPosition(e)
 		case error:
 			o.OnDisconnect(e)
 		case func():
