@@ -2,7 +2,7 @@
 set -euo pipefail
 printf %s "$DATABASE" >DATABASE
 
-# Raise this number if restore.sh or verify.sh of a release could not read the files. A backup without the file has format 1.
+# Raise this number, also in format.sh, if the scripts of a release could not read the files. A backup without the file has format 1.
 echo 1 >FORMAT
 
 # The server has the user radial_admin if the resource's own is no administrator. The tools start much faster than the shell.

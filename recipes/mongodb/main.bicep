@@ -156,8 +156,8 @@ var scripts = {
   ready: script(loadTextContent('ready.sh'))
   backup: script('${loadTextContent('../shared/compress.sh')}${loadTextContent('backup.sh')}')
   identify: script(loadTextContent('identify.sh'))
-  restore: script('${loadTextContent('../shared/compress.sh')}${loadTextContent('restore.sh')}')
-  verify: script(loadTextContent('verify.sh'))
+  restore: script('${loadTextContent('format.sh')}${loadTextContent('../shared/compress.sh')}${loadTextContent('restore.sh')}')
+  verify: script('${loadTextContent('format.sh')}${loadTextContent('verify.sh')}')
   rotate: script(loadTextContent('rotate.sh'))
 }
 

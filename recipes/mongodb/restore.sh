@@ -1,10 +1,6 @@
 # Replaces all databases, and keeps the resource's user. mongorestore cannot leave out or rename anything while it replays
 # the operations in a dump, so the backup is first restored to a server in this pod. That also proves that it is usable.
 set -euo pipefail
-if [[ -e FORMAT && $(<FORMAT) != 1 ]]; then
-  echo "The backup has format $(<FORMAT), but this version of the recipe reads only format 1: update the recipe. Nothing was changed." >&2
-  exit 1
-fi
 
 export SOURCE=$DATABASE
 [[ ! -e DATABASE ]] || SOURCE=$(<DATABASE)

@@ -2,10 +2,6 @@
 # Restores the backup in the working directory into a throwaway server, and validates every collection. The server listens only on a
 # socket, and expires no documents.
 set -euo pipefail
-if [[ -e FORMAT && $(<FORMAT) != 1 ]]; then
-  echo "The backup has format $(<FORMAT), but this version of the recipe reads only format 1: update the recipe." >&2
-  exit 1
-fi
 
 socket=/tmp/verify.sock
 export HOME=/tmp URI=mongodb://${socket//\//%2F}/

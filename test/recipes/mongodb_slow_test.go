@@ -40,6 +40,11 @@ func TestMongoDBRefusesABackupOfANewerFormat(t *testing.T) {
 	wantRefusal(db.verify(newer))
 	wantRefusal(db.c.RunPod("restore", db.RestorePod(db.Location(backups.Location{}), newer)))
 	db.mustRead("after the refusal", "second second")
+
+	// This recipe publishes no pod for a verification, so the command brings its own scripts.
+	template := releasedTemplate(t, "0.8.0", "mongodb")
+	released := startTemplate(t, db.c, template, "mongodb", "released", nil, values{"backupClaim": "backups"})
+	wantRefusal(released.verify(newer))
 }
 
 // The documents fill several pieces of the compression, and are older than the rule of their collection.

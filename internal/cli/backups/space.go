@@ -66,7 +66,7 @@ func (s Server) addSpaceCheck(restore *corev1.Container) {
 	last := len(restore.Args) - 1
 	restore.Env = append(restore.Env,
 		corev1.EnvVar{Name: "RESTORE_SCRIPT", Value: restore.Args[last]},
-		corev1.EnvVar{Name: "VERIFY_SCRIPT", Value: s.script("verify.sh")},
+		corev1.EnvVar{Name: "VERIFY_SCRIPT", Value: s.verifyScript()},
 		variable("VOLUME_FREE", fmt.Sprint(s.volume.AvailableBytes)),
 		variable("VOLUME_USED", fmt.Sprint(s.volume.UsedBytes)),
 		variable("POD_DISK", fmt.Sprint(restore.Resources.Requests.StorageEphemeral().Value())),

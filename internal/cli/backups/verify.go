@@ -116,13 +116,16 @@ func (s Server) plainVerifyPod(client *dbclient.Product) corev1.PodTemplateSpec 
 		restore = strings.ReplaceAll(restore, "$", "$$") // Kubernetes expands the arguments of a container.
 	}
 	verify := step(verifyStep, s.settings["image"])
-	verify.Command, verify.Args = []string{"bash", "-c", s.script("verify.sh"), verifyStep}, []string{restore}
+	verify.Command, verify.Args = []string{"bash", "-c", s.verifyScript(), verifyStep}, []string{restore}
 	verify.WorkingDir, verify.VolumeMounts = fetchedDir, []corev1.VolumeMount{workMount}
 
 	pod := s.pod(step(fetchStep, ""), verify, volume(backupVolume, ""), volume(workMount.Name, ""))
 	pod.Labels, pod.Annotations = map[string]string{"app.kubernetes.io/instance": product.Verify.NameFor(s.name)}, doNotEvict()
 	return pod
 }
+
+// verifyScript returns the script of a throwaway server. It first checks the backup's format, if the product numbers its formats.
+func (s Server) verifyScript() string { return s.script("format.sh") + s.script("verify.sh") }
 
 // Verify proves that a backup can be restored. If it is the server's latest, the result becomes a part of the resource's state.
 func (c *Cluster) Verify(ctx context.Context, s Server, from Location, b Backup, room Room, isLatest bool) (Proof, error) {
