@@ -1,5 +1,10 @@
 # Replaces all databases, and keeps the resource's user. mongorestore cannot leave out or rename anything while it replays
 # the operations in a dump, so the backup is first restored to a server in this pod. That also proves that it is usable.
+#
+# A trial load into the real server would not save the second one. renameCollection copies the documents between databases, and refuses
+# views and time series. Within the resource's database, backups would include the trial collections, also those of a killed restore,
+# because mongodump --oplog cannot leave any out. An empty server gets no shortcut either: its clients may write during the load, so one
+# that fails could not be undone, and the replay would add the backup's administrators.
 set -euo pipefail
 
 export SOURCE=$DATABASE
