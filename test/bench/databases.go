@@ -68,6 +68,7 @@ func (b *bench) mongoDBRecipe() error {
 	b.add(m.compare(name+"a backup beside an uncompressed one", "s", "backup", "bare-backup", "mongodump without compression"))
 	b.add(m.compare(name+"a restore with its throwaway server", "s", "restore", "bare-restore",
 		"mongorestore without compression, with a worker for each core").ratioAtMost(1.5))
+	b.add(m.compare(name+"the database is incomplete for", "s", "incomplete", "bare-restore", "the same mongorestore"))
 	return nil
 }
 

@@ -166,5 +166,16 @@ func BenchmarkMongoDB(b *testing.B) {
 		db.do(`run 'db.dropDatabase()'`)
 		return db.do(`mongorestore --archive=plain.archive --nsInclude="$DATABASE.*" --numInsertionWorkersPerCollection="$(nproc)" %s`, login)
 	}
-	inTurns(b, contender{"restore", func() outcome { return db.restore(newest) }}, contender{"bare-restore", bareRestore})
+	var incomplete float64
+	restore := func() outcome {
+		o := db.restore(newest)
+		start := o.steps["loading the databases"]
+		if start == 0 {
+			b.Fatalf("the restore has not announced its last load:\n%s", o.log)
+		}
+		incomplete = max(incomplete, o.seconds-start)
+		return o
+	}
+	inTurns(b, contender{"restore", restore}, contender{"bare-restore", bareRestore})
+	b.ReportMetric(incomplete, "incomplete-s")
 }
