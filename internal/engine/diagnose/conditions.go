@@ -60,7 +60,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonUpdating:                readOperationLog,
 	radapp.ReasonContainerFailed:         readOperationLog,
 	radapp.ReasonRecipeNotReady:          "run radial doctor in the Recipe's namespace",
-	radapp.ReasonWriteFailed:             "change the quota, policy or webhook that rejects the controller's write",
+	radapp.ReasonWriteFailed:             "remove the obstacle that the message names, such as a quota, a policy or a webhook",
 	radapp.ReasonPodsNotConnected:        "replace the pods that the message names, by deleting them or by lowering the partition",
 	radapp.ReasonHelmReleaseIncomplete:   "wait for Helm; if it has ended, upgrade or roll back the release",
 	radapp.ReasonHeldBeforeUpgrade:       "start the rollout with the command in the message, or roll the release back",
