@@ -100,6 +100,7 @@ func (w *Waker) openBookmark(ctx context.Context) client.StreamPosition {
 	if b.Release != core.Version {
 		return client.StreamPosition{}
 	}
+	w.log.Info("resuming from the bookmark of the last controller", "workloads", len(b.Secrets))
 
 	w.mu.Lock()
 	defer w.mu.Unlock()

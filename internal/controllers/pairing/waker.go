@@ -230,7 +230,10 @@ func (w *Waker) noteConnected() {
 // reset returns the objects to requeue, pending ones first, and lets the confirmed ones wait for a batch. The caller holds the lock.
 func (w *Waker) reset() (objects []Object) {
 	w.noteConnected()
-	w.resumption = nil
+	if w.resumption != nil {
+		w.log.Info("the server cannot resume the change stream, so all workloads are compared")
+		w.resumption = nil
+	}
 	w.resetPrefetches()
 	for _, pending := range []bool{true, false} {
 		for o, t := range w.objects {
