@@ -103,6 +103,7 @@ export interface Change {
   state?: string;
   deleted?: boolean;
   reset?: boolean;
+  source?: string;
 }
 
 export interface Client {
