@@ -156,7 +156,8 @@ const (
 	ReasonHookCannotConnect = "HookCannotConnect"
 	// ReasonJobImmutable means that a Job was created without its connections. Delete it, and create it again.
 	ReasonJobImmutable = "JobImmutable"
-	// ReasonWriteFailed means that a quota, a policy or a webhook has refused or reverted a write of the controller.
+	// ReasonWriteFailed means that a quota, a policy or a webhook has refused or reverted a write of the controller, or somebody has
+	// replaced the connection Secret with other data.
 	ReasonWriteFailed = "WriteFailed"
 	// ReasonGrantPending means that the workload's cloud identity or one of its roles does not exist yet.
 	ReasonGrantPending = "GrantPending"
