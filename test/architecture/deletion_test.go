@@ -47,6 +47,7 @@ var deleters = map[string][]string{
 		"internal/engine/recipe/terraform/tfstate/secret.go",
 		"internal/engine/stack/clusterrecords/clusterrecords.go",
 		"internal/controllers/deploymenttemplate/resources.go",
+		"internal/controllers/pairing/bookmark.go",
 		"internal/controllers/pairing/removedrecipes.go",
 		"internal/controllers/recipe/checkpoint.go",
 	},

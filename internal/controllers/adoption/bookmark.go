@@ -11,7 +11,8 @@ import (
 // settle tells the Waker of a workload that a completed pass has left with nothing to do or to report, so that the next controller can
 // skip it. Jobs and workloads with cloud roles are always compared, because their pods and their ServiceAccounts matter too.
 func (p *pass) settle(ctx context.Context) {
-	w, s, rep := p.current, p.session, &p.report
+	w, s := p.current, p.session
+	rep := &p.report
 	isQuiet := rep.ready() && len(rep.warnings) == 0 && rep.requeueAfter == 0 && p.outage == nil
 	isFinished := s.record.Operation == nil && len(s.record.Previous) == 0 && !w.held() && !w.bypassesHold() && w.reportedReady()
 	hasOneSecret := len(w.secrets) == 1 && p.secretVersion != ""

@@ -106,7 +106,7 @@ func TestAnOrderlyRestartComparesNoUnchangedWorkload(t *testing.T) {
 	first := all[0]
 	_, err := s.api.Delete(t.Context(), containerID(s.group(), first.Name), servertest.APIVersion, string(first.UID))
 	must(t, err)
-	wait.Until(t, "a skipped workload follows its resource", func() bool { return len(s.calls.matching("PUT ", "/containers/"+first.Name)) > 0 })
+	wait.Until(t, "the container is written again", func() bool { return len(s.calls.matching("PUT ", "/containers/"+first.Name)) > 0 })
 }
 
 func TestARestartComparesEveryWorkloadIfItsBookmarkCannotBeTrusted(t *testing.T) {
@@ -136,7 +136,8 @@ func TestARestartComparesEveryWorkloadIfItsBookmarkCannotBeTrusted(t *testing.T)
 func TestAnOrderlyRestartRepairsEachChangedWorkload(t *testing.T) {
 	t.Parallel()
 	s, all := stoppedWithBookmark(t)
-	lostSecret, lostContainer, edited := all[0], all[1], all[2]
+	lostSecret, lostContainer := all[0], all[1]
+	edited := all[2]
 
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: observe(lostSecret).secrets[0]}}
 	must(t, s.user.Delete(t.Context(), secret))

@@ -157,7 +157,7 @@ func (m *SecretMonitor) classOf(object types.NamespacedName, known *trackedSecre
 	return stableSecret
 }
 
-// anyOutdated reads Secrets until it finds one that was created, changed or deleted. failure is that of the last one that it could not read.
+// anyOutdated reads Secrets until it finds one that was created, changed or deleted. failure is the last error of a read.
 func anyOutdated(
 	ctx context.Context, live kube.Reader, limiter flowcontrol.RateLimiter, namespace string, versions map[string]string,
 ) (outdated bool, failure error) {
