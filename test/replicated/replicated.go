@@ -22,7 +22,6 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
@@ -115,12 +114,8 @@ func Start(t *testing.T, o Options) *Installation {
 func (i *Installation) startCluster(t *testing.T) error {
 	if i.options.Webhook {
 		i.Cluster = clustertest.DedicatedOlder(t)
-		port, err := process.FreePort()
-		if err != nil {
-			return err
-		}
-		i.webhook = fmt.Sprint("127.0.0.1:", port)
-		_, _, err = setup.Prepare(t.Context(), i.Cluster.Config, "https://"+i.webhook)
+		i.webhook = proctest.FreeAddress(t)
+		_, _, err := setup.Prepare(t.Context(), i.Cluster.Config, "https://"+i.webhook)
 		return err
 	}
 
@@ -221,12 +216,8 @@ func tokenOf(t *testing.T, admin kubernetes.Interface, namespace, account string
 // start runs a program until the test ends.
 func (i *Installation) start(t *testing.T, role string, env []string, args ...string) *Program {
 	t.Helper()
-	port, err := process.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
 	i.started++
-	name, metrics := fmt.Sprint(role, "-", i.started), fmt.Sprint("127.0.0.1:", port)
+	name, metrics := fmt.Sprint(role, "-", i.started), proctest.FreeAddress(t)
 	ready := i.File(name + ".ready")
 	cmd := exec.Command(i.Executable(t, "radial-"+role),
 		append(args, "--ready-file", ready, "--metrics-listen", metrics, "--log-level", i.options.LogLevel)...)

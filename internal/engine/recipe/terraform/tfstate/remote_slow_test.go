@@ -3,7 +3,6 @@
 package tfstate
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -21,7 +20,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/platform/process"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
@@ -52,9 +50,8 @@ func (f *fixture) editWithOpenTofu(backend string) {
 func TestStateInS3(t *testing.T) {
 	t.Parallel()
 	f, dir := newFixture(t), t.TempDir()
-	port, err := process.FreePort()
-	f.check(cmp.Or(err, os.Mkdir(filepath.Join(dir, "states"), 0o755)))
-	address, log := fmt.Sprint("127.0.0.1:", port), filepath.Join(t.TempDir(), "log")
+	f.check(os.Mkdir(filepath.Join(dir, "states"), 0o755))
+	address, log := proctest.FreeAddress(t), filepath.Join(t.TempDir(), "log")
 	server, err := proctest.Start(exec.Command(proctest.Program(t, "versitygw"),
 		"--access", "user", "--secret", "password", "-p", address, "posix", "--sidecar", t.TempDir(), dir), log)
 	f.check(err)
