@@ -129,9 +129,10 @@ func (s *Server) publicError(err error, r *http.Request, id string) error {
 		return err
 	case r.Context().Err() != nil:
 		return core.Errorf(core.CodeUnavailable, "the request was canceled before it completed")
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, context.DeadlineExceeded): // The store reports its own timeouts.
 		s.o.Log.Error("request timed out", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())
-		return core.Errorf(core.CodeUnavailable, "Radial's database did not respond in time: try again")
+		return core.Errorf(core.CodeUnavailable,
+			"a cluster or service that the request needs did not respond in time: try again, or see which one in the server's log")
 	}
 	s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())
 	return core.Errorf(core.CodeInternal, "unexpected error; see request %s in the server's log", id)
