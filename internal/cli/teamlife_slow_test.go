@@ -193,12 +193,13 @@ func TestEarlierTeamsAndDatabasesKeepWhatTheyHave(t *testing.T) {
 	entry := c.uninstall("billing", c.install("billing"))
 	c.refuses(1, "recovery undelete "+entry+" --yes --context ann", "the role Operator")
 	c.prints(createTeam("billing", "other"), "earlier role assignments of "+member+" +replaced")
+	c.prints("recovery list -o name --context ann", entry)
 
 	c.mustKubectl("root", "", "annotate namespace billing radapp.io/default-application=invoices")
 	if got := c.install("billing"); got != "production-billing" {
 		t.Errorf("the database is in group %s, although production-billing has its data", got)
 	}
-	c.run("recovery undelete " + entry + " --yes --context ann")
+	c.mustKubectl("ann", "", "wait recipe/db -n billing --for condition=DataReturned")
 	c.run("team delete billing --yes --kubeconfig root")
 	c.refuses(1, "app list --context ann", "has no role")
 
