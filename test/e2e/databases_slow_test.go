@@ -67,19 +67,29 @@ func TestRealDatabasesComeBackWithTheirData(t *testing.T) {
 			if _, err := pods.Run(db.image, db.write, s.handedOut(db.key)); err != nil {
 				t.Fatal(err)
 			}
+			expectData := func(route string) {
+				server = s.startServer(pods)
+				wait.For(t, "the data that was lost by "+route+" can be read through the URL in the Recipe's Secret", func() error {
+					got, err := pods.Run(db.image, db.read, s.handedOut(db.key))
+					return wait.Unless(got == "kept", "got %q, %v", got, err)
+				})
+			}
+			recreate := func() { s.kubectl("delete", "recipe", "db"); s.entries(1); declare() }
+
+			server.Stop()
+			recreate()
+			expectData("an undone commit")
+
+			s.i.MustRun(t, "env", "update", name, noReturns)
 			for route, lose := range map[string]func(){
-				"a commit": func() { s.kubectl("delete", "recipe", "db"); s.entries(1); declare() },
+				"a commit": recreate,
 				"kubectl":  func() { s.kubectl("delete", "namespace", name); s.kubectl("create", "namespace", name); declare() },
 			} {
 				server.Stop()
 				lose() // It leaves an empty database, with another password if that is generated.
 				s.undelete()
 				s.i.MustRun(t, "recovery", "purge", s.entries(1)[0].Name, "--yes")
-				server = s.startServer(pods)
-				wait.For(t, "the data that was lost by "+route+" can be read through the URL in the Recipe's Secret", func() error {
-					got, err := pods.Run(db.image, db.read, s.handedOut(db.key))
-					return wait.Unless(got == "kept", "got %q, %v", got, err)
-				})
+				expectData(route)
 			}
 		})
 	}
