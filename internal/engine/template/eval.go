@@ -26,8 +26,6 @@ type evaluator struct {
 	rt Runtime
 	// states, if not nil, holds the live resources that this evaluation has converted to template values.
 	states map[*Resource]any
-	// memo, if not nil, holds the results of calls within the same loops.
-	memo memo
 	// unknown, if not nil, collects the JSON pointers of values that cannot be known before the deployment.
 	// Evaluation continues without those values.
 	unknown *[]string
@@ -81,7 +79,6 @@ type unresolved struct{}
 func (e *evaluator) withLoop(l loop) *evaluator {
 	c := *e
 	c.loops = append(e.loops[:len(e.loops):len(e.loops)], l)
-	c.memo = nil
 	return &c
 }
 
@@ -372,11 +369,6 @@ func (e *evaluator) selectable(x expression) (any, error) {
 	if err := e.step(1); err != nil {
 		return nil, err
 	}
-	return e.memoized(x)
-}
-
-// compacted evaluates an expression, and refunds its intermediate values.
-func (e *evaluator) compacted(x expression) (any, error) {
 	start := e.p.charged
 	e.depth++
 	v, err := e.operation(x)

@@ -387,8 +387,7 @@ func (p *Expansion) Properties(r *Resource, rt Runtime) (map[string]any, error) 
 }
 
 func (p *Expansion) properties(e *evaluator, r *Resource) (map[string]any, error) {
-	e.resource = r
-	e.states, e.memo = map[*Resource]any{}, memo{}
+	e.resource, e.states = r, map[*Resource]any{}
 	props, err := p.object(e, r.n.get("properties"))
 	omitNulls(r, props, e.unknown)
 	r.completeMetadata(props, e.unknown)

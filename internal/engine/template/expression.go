@@ -34,7 +34,6 @@ type (
 		off       int
 		namespace string
 		name      string // as written
-		text      string // the whole call
 		args      []expression
 		fn        *function     // set by compile for a built-in function
 		user      *userFunction // set by compile for a user-defined function
@@ -276,11 +275,7 @@ func (p *exprParser) primary() (expression, error) {
 			return nil, exprErrorf(t.off,
 				"%q must be followed by parentheses: use a call such as parameters('x') or true(), or a string in single quotes", t.text)
 		}
-		if err := p.args(c); err != nil {
-			return nil, err
-		}
-		c.text = p.text[c.off:p.tok.off]
-		return c, nil
+		return c, p.args(c)
 	}
 	return nil, exprErrorf(t.off, "expected a call, a string or an integer, got %s", t)
 }
