@@ -185,6 +185,7 @@ func TestTeamsAndEnvironmentsAreKeptInFiles(t *testing.T) {
 func TestEarlierTeamsAndDatabasesKeepWhatTheyHave(t *testing.T) {
 	c := newCompany(t, "ann")
 	const member = "group:system:serviceaccounts:ann"
+	c.run("env update production --keep-data=false") // Otherwise the data returns before the member can undelete it.
 	c.run(createTeam("billing", "ann"))
 	c.prints("resource delete --yes "+c.run("team list -o name"), "They keep their access to namespace billing")
 	c.run("role assign " + member + " Reader -g production-billing")
@@ -199,7 +200,7 @@ func TestEarlierTeamsAndDatabasesKeepWhatTheyHave(t *testing.T) {
 	if got := c.install("billing"); got != "production-billing" {
 		t.Errorf("the database is in group %s, although production-billing has its data", got)
 	}
-	c.mustKubectl("ann", "", "wait recipe/db -n billing --for condition=DataReturned")
+	c.run("recovery undelete " + entry + " --yes --context ann")
 	c.run("team delete billing --yes --kubeconfig root")
 	c.refuses(1, "app list --context ann", "has no role")
 
